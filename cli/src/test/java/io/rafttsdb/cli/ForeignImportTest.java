@@ -159,15 +159,16 @@ final class ForeignImportTest {
   @Test
   void aServerThatSharesAFewTargetsWithAnotherIsNotStopped() throws Exception {
     cluster.ran("import", "" + block(bucket.resolve("live"), "", "itself:us", 0, 30));
-    assertThat(cluster.ran("import", "" + block(bucket.resolve("old"), "", "itself web db", 4, 34)))
+    assertThat(cluster.ran("import", "" + block(bucket.resolve("old"), "", "itself web db", 0, 30)))
         .contains("warning: sums may count series twice");
   }
 
   @Test
   void aServerThatSendsOnlySomeOfItsSeriesIsKnownByItsScrapeTimes() throws Exception {
-    cluster.ran("import", "" + block(bucket.resolve("live"), "", "sent:us", 30, 60));
-    assertThat(cluster.failed("import", "" + block(bucket.resolve("old"), "", "sent k1 k2", 0, 30)))
-        .contains("add: --external-label cluster=us\n");
+    String sample = " 1 " + (START_MS + 437);
+    cluster.ran("import", cluster.file(List.of("sent{cluster=\"us\"}" + sample)));
+    String all = cluster.file(List.of("sent" + sample, "k1" + sample, "k2" + sample));
+    assertThat(cluster.failed("import", all)).contains("add: --external-label cluster=us\n");
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.node.backup.BackupCatalog;
+import io.rafttsdb.node.backup.BucketStore;
 import io.rafttsdb.node.backup.DirectoryStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,10 +90,13 @@ final class BackupsDeleteCommand implements Callable<Integer>, CommandErrors.Off
   /** Only what a list shows: any other directory may hold more than a backup. */
   private static BackupCatalog.Entry entryOf(BackupPlace place) throws IOException {
     String name = place.name();
-    if (name == null || !place.store().names().contains(name)) {
-      throw new IOException(
-          place + " is not a backup that `raft-tsdb backups list` shows. Nothing was deleted");
+    if (name != null && place.store().names().contains(name)) {
+      return BackupCatalog.entry(place.store(), name);
     }
-    return BackupCatalog.entry(place.store(), name);
+    if (name != null && place.store() instanceof BucketStore bucket && bucket.hasRemainsOf(name)) {
+      return new BackupCatalog.Entry(name, "", 0, 0, "partly deleted");
+    }
+    throw new IOException(
+        place + " is not a backup that `raft-tsdb backups list` shows. Nothing was deleted");
   }
 }

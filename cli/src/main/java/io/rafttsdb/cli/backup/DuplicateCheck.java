@@ -210,12 +210,13 @@ final class DuplicateCheck {
             .sorted(Comparator.comparing(twin -> twin.options.size()))
             .toList();
     if (!likeliest.isEmpty()) {
-      // Another server may scrape a few targets of the same names, but not at the same moments.
+      // Another server may scrape a few targets of the same names, but not in the same millisecond.
+      // Whole seconds prove nothing, since many senders round their times.
       Twin twin = likeliest.getFirst();
       boolean isLikely =
           (twin.hasMoreLabels() ? 2 * most > probes.size() : 8 * most >= probes.size())
               || LongStream.of(timesOf(twin.labels, twin.probe.lastMs, client))
-                  .anyMatch(timeMs -> timeMs == twin.probe.lastMs);
+                  .anyMatch(timeMs -> timeMs == twin.probe.lastMs && timeMs % 1000 != 0);
       report(likeliest, isLikely);
     } else if (source.mayInterleave) {
       compareTimes(continued, client);

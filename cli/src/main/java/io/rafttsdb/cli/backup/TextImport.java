@@ -136,10 +136,11 @@ public record TextImport(
     }
 
     @Override
-    public void overwrite(Labels series, long timestampMs, int extraNanos, long bits)
+    public void overwrite(
+        Labels series, List<String> origin, long timestampMs, int extraNanos, long bits)
         throws IOException {
       if (admit(series, timestampMs, bits)) {
-        blocks.overwrite(series, timestampMs, extraNanos, bits);
+        blocks.overwrite(series, origin, timestampMs, extraNanos, bits);
       }
     }
 

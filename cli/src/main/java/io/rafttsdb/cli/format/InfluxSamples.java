@@ -11,7 +11,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;
-import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -45,11 +45,6 @@ public final class InfluxSamples implements SampleReader {
   private PointReader.@Nullable Values previous;
   private long lineNumber;
   private long stringFields;
-
-  /** The first of each series. A point of another origin is no correction of it. */
-  private final Map<Labels, Origin> origins = new HashMap<>();
-
-  private record Origin(String database, String policy, String measurement) {}
 
   /** As for {@link PointReader}. A bucket replaces the text's databases. */
   public record Options(String bucket, String precision, String bucketLabel) {}
@@ -181,15 +176,14 @@ public final class InfluxSamples implements SampleReader {
     if (!bucket.isEmpty()) {
       policyBuckets.add(bucket);
     }
-    Origin origin = new Origin(database, policy, point.measurement());
+    List<String> origin = List.of(database, policy, point.measurement());
     for (Map.Entry<Labels, Double> each : point.bySeries().entrySet()) {
-      Labels series = changes.on(each.getKey());
-      long bits = Double.doubleToRawLongBits(each.getValue());
-      if (origins.computeIfAbsent(series, _ -> origin).equals(origin)) {
-        sink.overwrite(series, point.timestampMs(), point.extraNanos(), bits);
-      } else {
-        sink.take(series, point.timestampMs(), bits);
-      }
+      sink.overwrite(
+          changes.on(each.getKey()),
+          origin,
+          point.timestampMs(),
+          point.extraNanos(),
+          Double.doubleToRawLongBits(each.getValue()));
     }
   }
 

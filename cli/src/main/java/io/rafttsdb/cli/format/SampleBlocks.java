@@ -36,9 +36,8 @@ import java.util.function.LongPredicate;
  * thread-safe.
  *
  * <p>A record is the series number (32 bits), the nanoseconds since the window's start and the
- * float's bits. The time of a point that may be overwritten is stored as {@code ~nanos}. For a
- * histogram the number is stored as {@code ~number}, and the time is followed by a length (32 bits)
- * and the encoded histogram.
+ * float's bits. For a histogram the number is stored as {@code ~number}, and the time is followed
+ * by a length (32 bits) and the encoded histogram.
  */
 public final class SampleBlocks implements SampleReader.Sink {
 
@@ -67,7 +66,7 @@ public final class SampleBlocks implements SampleReader.Sink {
   private static final int LATE_POINTS_MAX = 1 << 20;
 
   private final Path scratch;
-  private final Map<Labels, Integer> numbers = new HashMap<>();
+  private final Map<Source, Integer> numbers = new HashMap<>();
   private final List<Labels> series = new ArrayList<>();
   private final Map<Long, Window> windows = new TreeMap<>();
   private int bufferedBytes;
@@ -85,6 +84,8 @@ public final class SampleBlocks implements SampleReader.Sink {
     }
   }
 
+  private record Source(Labels labels, List<String> origin) {}
+
   /** A series and an exact time within a window. */
   private record Point(int series, long nanos) {}
 
@@ -100,16 +101,17 @@ public final class SampleBlocks implements SampleReader.Sink {
 
   @Override
   public void take(Labels labels, long timestampMs, long valueBits) throws IOException {
-    begin(numberOf(labels), timestampMs, nanosInWindow(timestampMs), RECORD_BYTES)
-        .putLong(valueBits);
+    begin(numberOf(labels), timestampMs, 0, RECORD_BYTES).putLong(valueBits);
     end();
   }
 
+  /** Not to be mixed with {@link #take}. */
   @Override
-  public void overwrite(Labels labels, long timestampMs, int extraNanos, long valueBits)
+  public void overwrite(
+      Labels labels, List<String> origin, long timestampMs, int extraNanos, long valueBits)
       throws IOException {
     overwrites = true;
-    begin(numberOf(labels), timestampMs, ~(nanosInWindow(timestampMs) + extraNanos), RECORD_BYTES)
+    begin(numberOf(new Source(labels, origin)), timestampMs, extraNanos, RECORD_BYTES)
         .putLong(valueBits);
     end();
   }
@@ -121,24 +123,28 @@ public final class SampleBlocks implements SampleReader.Sink {
 
   public void take(Labels labels, long timestampMs, NativeHistogram histogram) throws IOException {
     byte[] bytes = HistogramEncoding.encode(histogram);
-    begin(~numberOf(labels), timestampMs, nanosInWindow(timestampMs), RECORD_BYTES + bytes.length)
+    begin(~numberOf(labels), timestampMs, 0, RECORD_BYTES + bytes.length)
         .putInt(bytes.length)
         .put(bytes);
     end();
   }
 
   private int numberOf(Labels labels) {
-    Integer number = numbers.get(labels);
+    return numberOf(new Source(labels, List.of()));
+  }
+
+  private int numberOf(Source source) {
+    Integer number = numbers.get(source);
     if (number == null) {
       number = series.size();
-      series.add(labels);
-      numbers.put(labels, number);
+      series.add(source.labels);
+      numbers.put(source, number);
     }
     return number;
   }
 
   /** Begins a record of at most so many bytes, and returns the buffer for its value. */
-  private ByteBuffer begin(int number, long timestampMs, long storedTime, int bytes) {
+  private ByteBuffer begin(int number, long timestampMs, int extraNanos, int bytes) {
     long start = Math.floorDiv(timestampMs, WINDOW_MS) * WINDOW_MS;
     Window window = windows.computeIfAbsent(start, Window::new);
     if (window.recent.remaining() < bytes) {
@@ -147,11 +153,7 @@ public final class SampleBlocks implements SampleReader.Sink {
     }
     window.count++;
     bufferedBytes += bytes;
-    return window.recent.putInt(number).putLong(storedTime);
-  }
-
-  private static long nanosInWindow(long timestampMs) {
-    return Math.floorMod(timestampMs, WINDOW_MS) * NANOS_PER_MS;
+    return window.recent.putInt(number).putLong((timestampMs - start) * NANOS_PER_MS + extraNanos);
   }
 
   private void end() throws IOException {
@@ -245,12 +247,12 @@ public final class SampleBlocks implements SampleReader.Sink {
     try (DataInputStream in = open(window)) {
       for (long left = window.count; left > 0; left--) {
         int number = in.readInt();
-        long time = in.readLong();
-        long timestampMs = window.startMs + Math.max(time, ~time) / NANOS_PER_MS;
+        long nanos = in.readLong();
+        long timestampMs = window.startMs + nanos / NANOS_PER_MS;
         if (number >= 0) {
           long bits = in.readLong();
           long lastBits =
-              lastValues.isEmpty() ? bits : lastValues.getOrDefault(new Point(number, ~time), bits);
+              lastValues.isEmpty() ? bits : lastValues.getOrDefault(new Point(number, nanos), bits);
           overwritten += lastBits == bits ? 0 : 1;
           to.take(series.get(number), timestampMs, lastBits);
         } else {
@@ -268,11 +270,8 @@ public final class SampleBlocks implements SampleReader.Sink {
     Map<Integer, Long> newestNanos = new HashMap<>();
     try (DataInputStream in = open(window)) {
       for (long left = window.count; left > 0; left--) {
-        Point point = new Point(in.readInt(), ~in.readLong());
+        Point point = new Point(in.readInt(), in.readLong());
         long bits = in.readLong();
-        if (point.nanos < 0) {
-          continue;
-        }
         if (point.nanos > newestNanos.getOrDefault(point.series, -1L)) {
           newestNanos.put(point.series, point.nanos);
         } else if (late.size() < LATE_POINTS_MAX || late.containsKey(point)) {

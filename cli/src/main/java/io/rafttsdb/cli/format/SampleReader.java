@@ -35,8 +35,10 @@ public interface SampleReader {
 
     /**
      * A sample that replaces an earlier one of exactly the same time, as a point in InfluxDB does.
+     * Only one of the same {@code origin} is, since different ones may get equal labels.
      */
-    default void overwrite(Labels series, long timestampMs, int extraNanos, long valueBits)
+    default void overwrite(
+        Labels series, List<String> origin, long timestampMs, int extraNanos, long valueBits)
         throws IOException {
       take(series, timestampMs, valueBits);
     }

@@ -91,10 +91,14 @@ final class InfluxSamplesTest {
   @Test
   void aPointOfAnotherMeasurementIsNoCorrectionThoughItGetsTheSameName() throws Exception {
     String time = " " + START_MS + "000000\n";
-    assertThat(stored("disk_io reads=1" + time + "disk io_reads=2" + time))
-        .containsExactly(entry(Labels.of("__name__", "disk_io_reads"), Map.of(START_MS, 1.0)));
+    String later = " " + (START_MS + 1) + "000000\n";
+    String corrected = "disk io_reads=9999" + later + "disk io_reads=5" + later;
+    assertThat(stored("disk_io reads=1" + time + "disk io_reads=2" + time + corrected))
+        .containsExactly(
+            entry(
+                Labels.of("__name__", "disk_io_reads"), Map.of(START_MS, 1.0, START_MS + 1, 5.0)));
     assertThat(refused).isOne();
-    assertThat(overwritten).isZero();
+    assertThat(overwritten).isOne();
   }
 
   @Test

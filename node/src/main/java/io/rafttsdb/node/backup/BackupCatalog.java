@@ -82,7 +82,7 @@ public sealed interface BackupCatalog {
   }
 
   static Entry entry(BackupStore store, String name) throws IOException {
-    return entry(store, name, store.readable(name).orElse(null));
+    return entry(store, name, store.fetched(name).orElse(null));
   }
 
   private static Entry entry(BackupStore store, String name, @Nullable BackupDescription backup)

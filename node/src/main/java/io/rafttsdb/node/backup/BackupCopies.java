@@ -1,5 +1,7 @@
 package io.rafttsdb.node.backup;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.node.schedule.LoopFailures;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -93,6 +96,10 @@ public final class BackupCopies {
         date = date.isAfter(now.plus(AHEAD_MAX)) ? Instant.MIN : now;
         madeAt.put(name, date);
       }
+    }
+    Comparator<String> byDate = Comparator.comparing(name -> requireNonNull(madeAt.get(name)));
+    for (String name : names.stream().sorted(byDate.reversed()).toList()) {
+      Instant date = requireNonNull(madeAt.get(name));
       Copy copy = date.equals(Instant.MIN) ? null : read(name, cluster);
       if (copy != null && isComplete(copy)) {
         return Optional.of(date);
@@ -113,6 +120,15 @@ public final class BackupCopies {
     BackupOrder order = new BackupOrder();
     for (String name : store.names()) {
       order.add(name, store.readable(name).orElse(null));
+    }
+    return order;
+  }
+
+  /** One old description that can't be fetched, as under a retired key, must not stop backups. */
+  private BackupOrder orderOfFetched() throws IOException {
+    BackupOrder order = new BackupOrder();
+    for (String name : store.names()) {
+      order.add(name, store.fetched(name).orElse(null));
     }
     return order;
   }
@@ -237,7 +253,7 @@ public final class BackupCopies {
         BackupEncoding encoding,
         BackupStore.Conversions conversions)
         throws IOException {
-      BackupOrder order = order();
+      BackupOrder order = orderOfFetched();
       BackupDescription backup = BackupDescription.parse(description);
       return write(backup.following(order.toFollow(cluster)), order, source, encoding, conversions);
     }
@@ -245,7 +261,7 @@ public final class BackupCopies {
     /** The same for a backup of another store, which keeps its place in the order. */
     public String copyExisting(
         BackupDescription backup, BackupSource source, BackupEncoding encoding) throws IOException {
-      return write(backup, order(), source, encoding, () -> () -> {});
+      return write(backup, orderOfFetched(), source, encoding, () -> () -> {});
     }
 
     private String write(

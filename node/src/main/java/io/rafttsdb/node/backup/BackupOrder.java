@@ -94,7 +94,8 @@ final class BackupOrder {
     Set<String> named = new HashSet<>();
     List<String> follows = new ArrayList<>();
     for (Backup each : own) {
-      if (follows.size() < NAMED_AGAIN || !named.contains(each.name)) {
+      // An unreadable one is never pruned, so it outlives those that have named it.
+      if (follows.size() < NAMED_AGAIN || !named.contains(each.name) || each.cluster.isEmpty()) {
         follows.add(each.name);
       }
       named.addAll(each.follows);

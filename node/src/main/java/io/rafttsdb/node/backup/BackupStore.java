@@ -37,6 +37,15 @@ public interface BackupStore extends AutoCloseable {
     }
   }
 
+  /** The same, but also empty if the bucket does not hand it out. */
+  default Optional<BackupDescription> fetched(String name) {
+    try {
+      return readable(name);
+    } catch (BucketFailure e) {
+      return Optional.empty();
+    }
+  }
+
   /** The blocks that lack a file, or have one of the wrong size. Reads none of them. */
   List<Ulid> missing(String name, BackupDescription backup) throws IOException;
 

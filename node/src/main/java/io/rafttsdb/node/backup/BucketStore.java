@@ -1,6 +1,7 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.ClusterObjects.Folder;
+import io.rafttsdb.node.backup.ClusterObjects.Pin;
 import io.rafttsdb.node.bucket.Bucket.Item;
 import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.node.bucket.ObjectStore;
@@ -13,7 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -166,24 +166,28 @@ public record BucketStore(ObjectStore bucket, Path scratch, RandomGenerator rand
           "a trial of "
               + String.valueOf(e.getReason())
                   .replaceFirst("\\. .*", "") // without its general advice
-              + ". Backups need the permission s3:DeleteObject, and a bucket without a retention policy or bucket lock");
+              + ". If that lasts: backups need the permission s3:DeleteObject, and a bucket without a retention policy or bucket lock");
     }
   }
 
-  /** Also sweeps for clusters without any backup, since that finishes an interrupted delete. */
+  /** Whether a delete of this backup was interrupted, or it is still being made. */
+  public boolean hasRemainsOf(String name) throws IOException {
+    List<Pin> pins = new ArrayList<>();
+    for (String cluster : ClusterObjects.clustersIn(bucket)) {
+      new ClusterObjects(bucket, cluster).forEachPin(name, pins::add);
+    }
+    return !pins.isEmpty();
+  }
+
+  /**
+   * Sweeps for all clusters, since nobody else finishes an interrupted delete of a former one's.
+   */
   @Override
   public void delete(String name) throws IOException {
-    List<String> owners = new ArrayList<>();
-    for (String cluster : ClusterObjects.clustersIn(bucket)) {
-      Set<String> pinning = new HashSet<>();
-      new ClusterObjects(bucket, cluster).forEachPin("", pin -> pinning.add(pin.backup()));
-      if (pinning.isEmpty() || pinning.contains(name)) {
-        owners.add(cluster);
-      }
-    }
+    boolean wasListed = names().contains(name);
     bucket.delete(keyOf(name));
-    for (String cluster : owners) {
-      delete(cluster, List.of(name));
+    for (String cluster : ClusterObjects.clustersIn(bucket)) {
+      delete(cluster, wasListed ? List.of(name) : List.of()); // the sweep spares a writer's pins
     }
   }
 

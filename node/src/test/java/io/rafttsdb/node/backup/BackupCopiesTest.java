@@ -1,5 +1,6 @@
 package io.rafttsdb.node.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -280,6 +281,21 @@ final class BackupCopiesTest {
     assertThat(copies.lastMade(cluster)).as("a small skew").contains(seen);
     now = NOW;
     assertThat(copies.lastMade(cluster)).contains(seen);
+  }
+
+  @Test
+  void aBackupThatIsSlightlyAheadDoesNotHideLaterOnes() throws Exception {
+    String cluster = description.clusterId();
+    copy(1);
+    Instant date = Backups.timeOf(name(1));
+    now = date.minusSeconds(540);
+    assertThat(copies.lastMade(cluster)).contains(now);
+    now = date.minusSeconds(480);
+    try (Turn turn = copies.claim(cluster).orElseThrow()) {
+      byte[] next = new String(described(1), UTF_8).replace("T081500Z", "T080700Z").getBytes(UTF_8);
+      turn.copy(next, BackupCopies.sourceOf(backup), BackupEncoding.PROMETHEUS);
+    }
+    assertThat(copies.lastMade(cluster)).contains(now);
   }
 
   @Test
