@@ -117,6 +117,10 @@ final class RealBucketsTest {
     set("ha_replica_label=job");
     cluster.ran("import", backup);
     assertThat(value("", "count(count_over_time(up{job='web'}[6h]))")).isOne();
+
+    set("tenant_label=tenant");
+    cluster.ran("import", backup, "--external-label=tenant=shop");
+    assertThat(value("shop", "count(count_over_time(up{exported_tenant='ops'}[6h]))")).isOne();
   }
 
   @Test
@@ -147,6 +151,43 @@ final class RealBucketsTest {
     cluster.ran("import", "" + receive, "--tenant-label=org");
     assertThat(cluster.values("own{cluster='shop', exported_cluster!=''}")).hasSize(4);
     assertThat(cluster.values("own")).hasSize(4);
+  }
+
+  @Test
+  void oneTenantComesBackAloneFromABucketOrABackup() throws Exception {
+    String bucket = unpack("cortex");
+    assertThat(cluster.run("import", bucket, "--tenant=blog").exitCode()).isNotZero();
+    set("tenant_label=tenant");
+    set("block_encoding=dense");
+    assertThat(cluster.failed("import", bucket, "--tenant=blob"))
+        .contains("no blocks of the tenant");
+    cluster.ran("import", bucket, "--tenant=blog");
+    String tenants = "count(count by (tenant) (count_over_time(up[6h])))";
+    assertThat(value("", tenants)).isOne();
+    cluster.ran("import", bucket);
+    String backup = cluster.ran("backup", "--to", "" + directory, "--encoding=stored").strip();
+
+    cluster.ran("delete", "{tenant=~'.+'}", "--yes");
+    assertThat(cluster.failed("import", backup, "--tenant=blob")).contains("no samples of the");
+    cluster.ran("import", backup, "--tenant=ops");
+    assertSameAnswers("ops");
+    assertThat(value("", tenants)).isOne();
+    assertThat(value("ops", "count(count_over_time({__name__='up'}[6h]))")).isOne();
+  }
+
+  @Test
+  void aSourceWithoutTenantsBecomesTheTenantsUnlessItMayHaveThoseOfOthers() throws Exception {
+    set("tenant_label=cluster");
+    Path plain = ForeignImportTest.block(directory.resolve("a"), "", "mine also:shop", 0);
+    cluster.ran("import", "" + plain, "--tenant=shop");
+    cluster.ran("import", cluster.text("typed", 0, 1), "--tenant=shop");
+    Path export = ForeignImportTest.block(directory.resolve("b"), "", "m:shop m:blog", 0);
+    for (String source : List.of("" + export, cluster.text("m{cluster=\"blog\"}", 0, 1))) {
+      assertThat(cluster.failed("import", source, "--tenant=shop"))
+          .contains("may be another tenant's");
+    }
+    assertThat(cluster.values("{cluster='shop'}")).hasSize(3);
+    assertThat(cluster.values("m")).isEmpty();
   }
 
   private static String[] with(String[] command, String option) {

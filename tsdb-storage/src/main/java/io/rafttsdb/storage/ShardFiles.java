@@ -81,7 +81,7 @@ public final class ShardFiles {
 
   /**
    * Writes a sound block again with other labels; empty if no sample is left. Series that become
-   * equal are joined as replicas.
+   * equal are joined as replicas, and those that get no labels are left out.
    *
    * @param strings the names and values that the change adds or removes. With the block, they
    *     decide the name of the result

@@ -9,12 +9,10 @@ import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.BackupDescription;
-import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.ConversionTarget;
-import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -102,9 +100,8 @@ record DirectoryImport(
   }
 
   /** Unlike a restore, an import changes no setting. */
-  private void warnOfTenants(@Nullable BackupState state) throws IOException, InterruptedException {
-    String label = state == null ? "" : state.tenantLabel();
-    if (!label.isEmpty() && !label.equals(cluster.settings().get(TenantSettings.LABEL))) {
+  private void warnOfTenants(String label, String ofCluster) {
+    if (!label.isEmpty() && !label.equals(ofCluster) && options.labels.tenant() == null) {
       cluster.say(
           "warning: the backup has tenants by the label "
               + label
@@ -116,13 +113,21 @@ record DirectoryImport(
   boolean run() throws IOException, InterruptedException {
     ImportedBackup backup = backupOf(supply.directory());
     LabelRules ofCluster = LabelRules.of(options.labels, cluster.settings());
-    LabelRules rules = backup == null ? ofCluster : ofCluster.forBackup();
+    LabelRules rules = backup == null ? ofCluster : ofCluster.forBackup(backup.tenantLabel());
     BlockUploader.Totals totals = new BlockUploader.Totals();
     List<SourceBlock> all =
         read(
             backup == null ? foreignBlocks(totals) : blocksOf(backup.description(), totals),
             rules,
             totals);
+    String tenant = options.labels.tenant();
+    if (tenant != null && all.stream().anyMatch(SourceBlock::hasTenant)) {
+      all.removeIf(block -> !block.hasTenant() || !block.tenant().equals(tenant));
+      if (all.isEmpty()) {
+        cluster.say("not done: there are no blocks of the tenant " + tenant);
+        return false;
+      }
+    }
     List<SourceBlock> kept =
         all.stream()
             .filter(block -> block.isMarked() || block.end().isAfter(losses.keptFrom()))
@@ -130,7 +135,7 @@ record DirectoryImport(
     ImportPlan plan = new ImportPlan(kept, rules);
     List<Step> steps = plan.steps();
     if (backup != null) {
-      warnOfTenants(backup.description().state());
+      warnOfTenants(backup.tenantLabel(), ofCluster.tenantLabel());
       List<Path> order = backup.description().blocks().stream().map(supply::pathOf).toList();
       steps =
           steps.stream()
@@ -152,8 +157,13 @@ record DirectoryImport(
             spans.stream().mapToLong(Span::sizeBytes).sum())) {
       int downsampled = reportLeftOut(plan, totals, progress);
       List<Path> paths = steps.stream().map(step -> step.first().path()).toList();
-      if (!losses.admits(
-          isOnlyPlanned() ? spans : losses.asStored(supply, paths, spans, progress), progress)) {
+      List<Span> stored;
+      if (rules.choice().selects()) { // its share is unknown, so only the nodes check the size
+        stored = spans.stream().map(span -> span.withSize(0)).toList();
+      } else {
+        stored = isOnlyPlanned() ? spans : losses.asStored(supply, paths, spans, progress);
+      }
+      if (!losses.admits(stored, progress)) {
         return false;
       }
       StepImport importing =
@@ -172,6 +182,10 @@ record DirectoryImport(
         progress.advanceTo(doneBytes);
       }
       progress.say(totals.toString());
+      if (rules.choice().selects() && totals.count(StepImport.EMPTY.result()) == steps.size()) {
+        progress.say("not done: the backup has no samples of the tenant " + tenant);
+        return false;
+      }
       reportOmissions(progress, supply.directory(), all, kept.size());
       if (totals.count(HELD_BACK) > 0) {
         progress.say(
@@ -204,7 +218,12 @@ record DirectoryImport(
 
   private List<Path> foreignBlocks(BlockUploader.Totals totals) throws IOException {
     List<Path> blocks = new ArrayList<>();
-    for (Path source : sources(supply.directory())) {
+    List<Path> sources = sources(supply.directory());
+    List<Path> chosen =
+        sources.stream()
+            .filter(source -> String.valueOf(source.getFileName()).equals(options.labels.tenant()))
+            .toList();
+    for (Path source : chosen.isEmpty() ? sources : chosen) {
       blocks.addAll(blocks(source));
       for (Path block : incomplete(source)) {
         cluster.say(
@@ -246,9 +265,9 @@ record DirectoryImport(
     }
     if (plan.lacksTenant()) {
       cluster.say(
-          "not done: these blocks are of a tenant of Mimir, but don't say of which. Name it with --label "
+          "not done: these blocks are of a tenant of Mimir, but don't say of which. Name it with --tenant NAME, or import them without a tenant with --label "
               + rules.tenantLabel()
-              + "=NAME, or leave NAME out to import them without a tenant");
+              + "=");
       return false;
     }
     List<String> merges = plan.merges();

@@ -153,7 +153,7 @@ final class DuplicateCheck {
     }
   }
 
-  /** The same few for every run. None of a damaged block, which is reported when its turn comes. */
+  /** The same few for every run. None of a block that will be refused when its turn comes. */
   private static List<Probe> probesOf(SourceBlock block, BlockSupply supply, Progress progress)
       throws IOException {
     supply.holdIndex(block.path(), progress);
@@ -175,7 +175,7 @@ final class DuplicateCheck {
               }
             }
           });
-    } catch (IOException e) {
+    } catch (IOException | TenantChoice.NamesAnother e) {
       return List.of();
     }
     return List.copyOf(byHash.values());

@@ -21,6 +21,7 @@ import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.node.text.TextInput.UnreadableText;
 import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -54,7 +55,9 @@ import picocli.CommandLine.Parameters;
           + " text file with timestamps.",
       "Only what the cluster lacks is added, so run it again after an interruption, or"
           + " import a backup to undo a delete or replace a damaged block. All nodes need"
-          + " admin-api = true (--web.enable-admin-api)."
+          + " admin-api = true (--web.enable-admin-api).",
+      "With --tenant, a backup or bucket that has tenants gives only that tenant's series. All"
+          + " series of any other source become the tenant's."
     },
     footer = {
       "  raft-tsdb import /var/lib/prometheus/snapshots/20260131T120000Z-1f2e3d4c",
@@ -66,7 +69,7 @@ import picocli.CommandLine.Parameters;
       "2:invalid options",
       "5:not everything was imported; the output says why"
     })
-public final class ImportCommand implements Callable<Integer> {
+public final class ImportCommand implements Callable<Integer>, ClusterOptions.SelectsTenant {
 
   private static final String STDIN = "-";
 
@@ -214,13 +217,18 @@ public final class ImportCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     checkOptions();
+    if (cluster.tenant().isPresent()
+        && cluster.settings().getOrDefault(TenantSettings.LABEL, "").isEmpty()) {
+      cluster.say("not done: the cluster has no tenants. Set tenant_label first (docs/tenants.md)");
+      return ExitCode.NOT_DONE;
+    }
     try {
       Optional<BucketAddress> bucket = buckets.address(path);
       return (bucket.isPresent() ? importBucket(bucket.get()) : importAll(Path.of(path)))
           ? ExitCode.OK
           : ExitCode.NOT_DONE;
-    } catch (UnreadableText e) {
-      cluster.out().println("not done: " + path + ": " + e.getMessage());
+    } catch (UnreadableText | TenantChoice.NamesAnother e) {
+      cluster.say("not done: " + path + ": " + e.getMessage());
       return ExitCode.NOT_DONE;
     }
   }
@@ -276,7 +284,12 @@ public final class ImportCommand implements Callable<Integer> {
 
   private LabelRules.Options labelOptions() {
     return new LabelRules.Options(
-        externalLabels, labels, replicaLabels, tenantLabel, allowsDuplicates);
+        externalLabels,
+        labels,
+        replicaLabels,
+        tenantLabel,
+        cluster.tenant().orElse(null),
+        allowsDuplicates);
   }
 
   private boolean importAll(Path file) throws IOException, InterruptedException {
@@ -306,11 +319,11 @@ public final class ImportCommand implements Callable<Integer> {
   private boolean importText(InputStream file, long sizeBytes)
       throws IOException, InterruptedException {
     if (tenantLabel != null) {
-      throw cluster.usage("--tenant-label is for blocks; give a text its tenant with --label");
+      throw cluster.usage("--tenant-label is for blocks; give a text its tenant with --tenant");
     }
-    // A dry run needs no cluster.
+    // A dry run needs no cluster, except to learn the tenant's label.
     Map<String, String> settings =
-        isDryRun
+        isDryRun && cluster.tenant().isEmpty()
             ? Map.of(ProtocolSettings.BUCKET_LABEL, ProtocolSettings.DEFAULT.bucketLabel())
             : cluster.settings();
     LabelRules rules = LabelRules.of(labelOptions(), settings);

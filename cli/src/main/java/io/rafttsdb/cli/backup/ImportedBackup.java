@@ -2,6 +2,7 @@ package io.rafttsdb.cli.backup;
 
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.node.backup.BackupDescription;
+import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.api.BlockLabels;
@@ -46,6 +47,12 @@ final class ImportedBackup {
 
   BackupDescription description() {
     return description;
+  }
+
+  /** Empty if it has no tenants, or does not say. */
+  String tenantLabel() {
+    BackupState state = description.state();
+    return state == null ? "" : state.tenantLabel();
   }
 
   private BackupBlock described(Path block) {

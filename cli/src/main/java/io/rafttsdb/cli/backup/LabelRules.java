@@ -1,5 +1,7 @@
 package io.rafttsdb.cli.backup;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.cli.format.LabelChanges;
 import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.storage.api.BlockLabels;
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param replicaLabel the cluster's ha_replica_label; empty if it does not apply
  * @param tenantLabel the same for its tenant_label
  */
-record LabelRules(Options options, String replicaLabel, String tenantLabel) {
+record LabelRules(Options options, String replicaLabel, String tenantLabel, TenantChoice choice) {
 
   /** Where Thanos Receive names a block's tenant. */
   static final String RECEIVE_TENANT = "tenant_id";
@@ -37,21 +39,38 @@ record LabelRules(Options options, String replicaLabel, String tenantLabel) {
       Map<String, String> extra,
       Set<String> replicaLabels,
       @Nullable String tenantLabel,
+      @Nullable String tenant,
       boolean allowsDuplicates) {}
 
   static final LabelRules NONE =
-      new LabelRules(new Options(Map.of(), Map.of(), Set.of(), null, true), "", "");
+      new LabelRules(
+          new Options(Map.of(), Map.of(), Set.of(), null, null, true), "", "", TenantChoice.NONE);
 
   static LabelRules of(Options options, Map<String, String> settings) {
+    String label = settings.getOrDefault(TenantSettings.LABEL, "");
     return new LabelRules(
         options,
         settings.getOrDefault(IngestSettings.REPLICA_LABEL, ""),
-        settings.getOrDefault(TenantSettings.LABEL, ""));
+        label,
+        options.tenant == null
+            ? TenantChoice.NONE
+            : new TenantChoice(label, options.tenant, false));
   }
 
-  /** Its series have been through a cluster's rules already. */
-  LabelRules forBackup() {
-    return new LabelRules(options, "", "");
+  /**
+   * Its series have been through a cluster's rules already.
+   *
+   * @param labelOfBackup its tenant_label; empty if it has none
+   */
+  LabelRules forBackup(String labelOfBackup) {
+    boolean selects = options.tenant != null && !labelOfBackup.isEmpty();
+    // The label matters only if an option sets it, and then only to keep a series' own value.
+    boolean hasItsMeaning = options.tenant == null && labelOfBackup.equals(tenantLabel);
+    return new LabelRules(
+        options,
+        "",
+        hasItsMeaning ? "" : tenantLabel,
+        selects ? new TenantChoice(labelOfBackup, requireNonNull(options.tenant), true) : choice);
   }
 
   /** Whether a block's labels change other than they did in its own system. */
@@ -117,8 +136,9 @@ record LabelRules(Options options, String replicaLabel, String tenantLabel) {
 
   /** As an external label, the tenant's would let each series choose who can read it. */
   private Map<String, String> withChosenTenant(Map<String, String> set) {
-    if (options.external.containsKey(tenantLabel)) {
-      set.putIfAbsent(tenantLabel, options.external.get(tenantLabel));
+    String chosen = options.tenant == null ? options.external.get(tenantLabel) : options.tenant;
+    if (chosen != null && !tenantLabel.isEmpty()) {
+      set.putIfAbsent(tenantLabel, chosen);
     }
     return set;
   }
@@ -136,6 +156,9 @@ record LabelRules(Options options, String replicaLabel, String tenantLabel) {
     Map<String, String> tenants = new TreeMap<>(labels.extra());
     tenants.keySet().retainAll(hasTenant ? tenantLabels() : Set.of(tenantLabel));
     tenants.values().removeIf(String::isEmpty);
-    return new SeriesChange(replicas(), tenants);
+    if (choice.selects()) {
+      tenants.remove(choice.label());
+    }
+    return new SeriesChange(replicas(), tenants, hasTenant ? TenantChoice.NONE : choice);
   }
 }

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -17,23 +18,27 @@ import java.util.stream.Collectors;
 
 /**
  * The part of the {@link LabelRules} that depends on a series' own labels: replicas are joined, and
- * a label that is named like the tenant's is kept under another name. Few blocks need it, so those
- * are rewritten before they are sent.
+ * a label that is named like the tenant's is kept under another name. Other tenants' series are
+ * left out. Few blocks need it, so those are rewritten before they are sent.
  *
  * @param tenants the labels that the nodes will set to the tenant, with its name
  */
-record SeriesChange(ReplicaLabels replicas, Map<String, String> tenants) {
+record SeriesChange(ReplicaLabels replicas, Map<String, String> tenants, TenantChoice choice) {
 
   private static final int SERVERS_SHOWN_MAX = 5;
 
   /** {@code block} is empty if no sample is left. */
   record Changed(Optional<Path> block, boolean hadReplicas) {}
 
+  /** Empty for a series that is left out. */
   Labels on(Labels series) {
     return withTenant(replicas.withoutKnown(series));
   }
 
   Labels withTenant(Labels series) {
+    if (!choice.takes(series)) {
+      return Labels.EMPTY;
+    }
     Labels changed = series;
     for (Map.Entry<String, String> tenant : tenants.entrySet()) {
       if (changed.has(tenant.getKey())) {
@@ -49,6 +54,9 @@ record SeriesChange(ReplicaLabels replicas, Map<String, String> tenants) {
     SortedSet<String> strings = new TreeSet<>();
     Set<Labels> servers = new TreeSet<>();
     try {
+      if (choice.selects()) {
+        strings.addAll(List.of(choice.label(), choice.tenant()));
+      }
       if (!replicas.known().isEmpty() || !tenants.isEmpty()) {
         ShardFiles.forEachSeries(block, series -> collect(series, strings, servers));
       }
@@ -64,6 +72,8 @@ record SeriesChange(ReplicaLabels replicas, Map<String, String> tenants) {
       }
       strings.addAll(tenants.values());
       return new Changed(ShardFiles.relabel(block, this::on, strings, work), !servers.isEmpty());
+    } catch (TenantChoice.NamesAnother e) {
+      throw new ClusterOptions.Refused(String.valueOf(e.getMessage()));
     } catch (IOException e) {
       throw new ClusterOptions.Refused(
           "its labels can't be changed in " + work + " (--scratch): " + CommandErrors.text(e));
@@ -73,7 +83,7 @@ record SeriesChange(ReplicaLabels replicas, Map<String, String> tenants) {
   /** Adds the names that a series gains or loses, and its replica. */
   private void collect(Labels series, Set<String> names, Set<Labels> servers) {
     Labels changed = on(series);
-    if (!changed.equals(series)) {
+    if (!changed.isEmpty() && !changed.equals(series)) {
       Labels server = series.keep(replicas.known());
       server.forEach((name, _) -> names.add(name));
       if (!server.isEmpty() && servers.size() < SERVERS_SHOWN_MAX) {

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  * @param isOutOfOrder whether it is expected to overlap others
  * @param isMarked whether its system has marked it for deletion
  * @param tenant empty if its system has none
+ * @param hasTenant whether that is more than the name of its directory
  * @param isOfCortex or of Mimir. Both store one server of an HA pair, and don't say which
  * @param part such as 3_of_16, if its compactor has divided the series; else empty
  */
@@ -29,6 +30,7 @@ record SourceBlock(
     boolean isOutOfOrder,
     boolean isMarked,
     String tenant,
+    boolean hasTenant,
     boolean isOfCortex,
     String part,
     ThanosMeta thanos,
@@ -65,7 +67,10 @@ record SourceBlock(
                 && thanos.labels().isEmpty()
                 && (!tenant.isEmpty() || meta.object("thanos").has("source")));
     // The directory that the user has named may be a copy under any name.
-    boolean hasTenant = isAsked || !named.isEmpty() || (isOfCortex && isNested);
+    boolean hasTenant =
+        isAsked
+            || !named.isEmpty()
+            || (isNested && (isOfCortex || rules.options().tenant() != null));
     BlockLabels labels = rules.of(thanos.labels(), hasTenant ? tenant : "");
     return new SourceBlock(
         path,
@@ -74,6 +79,7 @@ record SourceBlock(
         isOutOfOrder(meta),
         !path.equals(root) && isMarked(path, parent),
         tenant,
+        hasTenant,
         isOfCortex,
         partOf(meta, thanos),
         thanos,

@@ -33,6 +33,8 @@ record StepImport(
 
   static final Outcome NOT_SENT = new Outcome("not sent", 0);
 
+  static final Outcome EMPTY = new Outcome("empty", 0);
+
   /** For the blocks of other systems, which may have flaws. */
   Outcome ofForeign(Step step, Span span) throws IOException, InterruptedException {
     List<Path> paths = step.blocks().stream().map(SourceBlock::path).toList();
@@ -70,7 +72,7 @@ record StepImport(
               .anyMatch(each -> !each.unreadable().isEmpty())) {
         throw new ClusterOptions.Refused("none of its samples can be read");
       }
-      return block.isEmpty() ? new Outcome("empty", 0) : send(step, block.get(), span);
+      return block.isEmpty() ? EMPTY : send(step, block.get(), span);
     }
   }
 
@@ -143,7 +145,7 @@ record StepImport(
       SeriesChange.Changed changed =
           step.first().change().on(block, work.directory("changed"), sender.progress());
       if (changed.block().isEmpty()) {
-        return new Outcome("empty", 0);
+        return EMPTY;
       }
       refuseMerging(step, changed.block().get());
       if (options.isDryRun()) {

@@ -82,7 +82,7 @@ public record TextImport(
             sending)) {
           return false;
         }
-        send(built, new SeriesChange(rules.replicas(), Map.of()), sending);
+        send(built, new SeriesChange(rules.replicas(), Map.of(), TenantChoice.NONE), sending);
         if (old > 0) {
           losses.leftOut(Humanize.samples(old), sending);
         }

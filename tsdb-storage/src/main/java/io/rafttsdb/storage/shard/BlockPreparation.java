@@ -13,6 +13,7 @@ import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
+import io.rafttsdb.storage.shard.compact.TimeSlice;
 import io.rafttsdb.storage.shard.part.RelabeledBlock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -72,7 +73,8 @@ public final class BlockPreparation {
           RelabeledBlock.of(
               block, change, same -> ReplicaMerge.joined(same, minMs, endMs), strings, scratch);
       Ulid name = source.ulid().derived((source.idIn(0) + "" + strings).getBytes(UTF_8));
-      return write(name, changed, minMs, endMs, into);
+      // Without the symbols of the series that are left out.
+      return write(name, new TimeSlice(changed, minMs, endMs), minMs, endMs, into);
     }
   }
 

@@ -25,7 +25,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * A view of a block with changed labels, sorted by the new labels. Series that end up with equal
- * labels are merged.
+ * labels are merged, and those that end up with none are left out.
  *
  * <p>The order is kept in temporary files, which take at most ten bytes a series: they hold only
  * ids, and the labels are read from the block again. For one thread, which must hold a lease on the
@@ -89,7 +89,9 @@ public final class RelabeledBlock implements BlockReader {
     try (ObjectSort<Renamed> sort = new ObjectSort<>(scratch, byId, Renamed.ORDER)) {
       for (Iterator<Long> ids = table.ids(); ids.hasNext(); ) {
         Renamed series = rename.apply(ids.next());
-        sort.add(series, Renamed.HEAP_BYTES + BudgetScope.bytesOf(series.labels));
+        if (!series.labels.isEmpty()) {
+          sort.add(series, Renamed.HEAP_BYTES + BudgetScope.bytesOf(series.labels));
+        }
       }
       List<String> added = strings.stream().distinct().sorted(Bytewise.ORDER).toList();
       return new RelabeledBlock(block, change, merge, added, orderOf(sort.sorted(), scratch));
