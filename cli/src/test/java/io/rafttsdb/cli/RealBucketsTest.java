@@ -57,6 +57,10 @@ final class RealBucketsTest {
     writeLive("shop", "cluster=\"eu\"", 3);
     assertThat(cluster.failed("import", bucket, "--label=receive_replica="))
         .contains("count series twice", "add: --label receive_cluster=\n", "nothing was imported");
+    assertThat(
+            cluster.failed(
+                "import", bucket, "--label=receive_replica=", "--label=receive_cluster=eu1"))
+        .contains("add: --label receive_cluster=\n");
     assertThat(cluster.blocks()).isEmpty();
 
     cluster.ran("import", bucket, "--label=receive_replica=", "--label=receive_cluster=");
@@ -74,7 +78,7 @@ final class RealBucketsTest {
     assertThat(
             cluster.failed(
                 "import", bucket, "--label=receive_replica=", "--label=receive_cluster="))
-        .contains("Its sender writes without a tenant");
+        .contains("Its sender writes without a tenant", TENANT);
   }
 
   @Test
@@ -83,7 +87,8 @@ final class RealBucketsTest {
     String[] command = {
       "import", bucket, "--label=receive_replica=", "--label=receive_cluster=", "--label=tenant_id="
     };
-    assertThat(cluster.ran(with(command, "--dry-run"))).contains("--replica-label replica");
+    assertThat(cluster.ran(with(command, "--dry-run")))
+        .contains("settings ha_replica_label=replica");
     set("ha_replica_label=replica");
     writeLive("", "cluster=\"eu\",replica=\"b\"", 10);
     cluster.ran(command);

@@ -182,6 +182,9 @@ record DirectoryImport(
         progress.advanceTo(doneBytes);
       }
       progress.say(totals.toString());
+      if (options.isDryRun) {
+        progress.say("This was a dry run. To import, leave out --dry-run");
+      }
       if (rules.choice().selects() && totals.count(StepImport.EMPTY.result()) == steps.size()) {
         progress.say("not done: the backup has no samples of the tenant " + tenant);
         return false;

@@ -12,6 +12,7 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.Sample;
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.model.Labels;
@@ -36,6 +37,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Finds out, before anything is imported, whether queries would count series twice. It looks up a
@@ -46,6 +48,9 @@ final class DuplicateCheck {
   static final String OVERRIDE = "--allow-duplicates";
 
   private static final String UNKNOWN = "can't tell whether series would count twice: ";
+
+  /** Before an option that is to be left out. */
+  private static final String WITHOUT = "leave out: ";
 
   private static final int PROBES_MAX = 32;
 
@@ -207,7 +212,7 @@ final class DuplicateCheck {
         twins.values().stream()
             .filter(same -> same.size() == most && most > continued.size())
             .map(List::getFirst)
-            .sorted(Comparator.comparing(twin -> twin.options.size()))
+            .sorted(Comparator.comparingInt(twin -> twin.options.size()))
             .toList();
     if (!likeliest.isEmpty()) {
       // Another server may scrape a few targets of the same names, but not in the same millisecond.
@@ -250,13 +255,13 @@ final class DuplicateCheck {
     return found;
   }
 
-  /** A twin may lack the labels that no target has exposed, unless the user has set them. */
+  /** A twin may lack the labels that no target has exposed, unless the user has made them up. */
   private List<Matcher> matchers(Source source, Probe probe) {
     SourceBlock block = source.block;
     List<Matcher> matchers = new ArrayList<>();
     probe.stored.forEach((name, value) -> {
       boolean mayLack =
-          !rules.options().extra().containsKey(name)
+          (!rules.options().extra().containsKey(name) || block.thanos().labels().containsKey(name))
               && (block.labels().extra().containsKey(name)
                   || (block.labels().external().containsKey(name) && !probe.own.has(name))
                   || source.added.contains(name)
@@ -280,7 +285,7 @@ final class DuplicateCheck {
             options.add("--replica-label " + shellWord(name));
           } else if (rules.options().external().containsKey(name)
               && !block.thanos().labels().containsKey(name)) {
-            options.add("(without --external-label " + shellWord(name + "=" + value) + ")");
+            options.add(WITHOUT + "--external-label " + shellWord(name + "=" + value));
           } else {
             options.add("--label " + shellWord(name + "="));
           }
@@ -288,7 +293,7 @@ final class DuplicateCheck {
     twin.drop(namesOf(probe.stored))
         .forEach((name, value) -> {
           if (rules.removes(name)) {
-            options.add("(without --label " + shellWord(name + "=") + ")");
+            options.add(WITHOUT + "--label " + shellWord(name + "="));
           } else {
             boolean overwrites =
                 name.equals(rules.tenantLabel())
@@ -310,30 +315,36 @@ final class DuplicateCheck {
             + ", and the cluster has "
             + twin.labels
             + " at the same time.";
-    if (rules.tenantLabels().stream()
-        .anyMatch(label -> twin.probe.stored.has(label) && !twin.labels.has(label))) {
+    if (twin.probe.stored.has(rules.tenantLabel()) && !twin.labels.has(rules.tenantLabel())) {
       problem +=
-          " Its sender writes without a tenant. If it should have one, see docs/tenants.md, and delete what it has written so far.";
+          " Its sender writes without a tenant. If it should have one, make it send the header "
+              + TenantCheck.HEADER
+              + ", delete what it has written so far, and run this command again as it is.";
     }
     for (String name : namesOf(twin.labels.drop(namesOf(twin.probe.stored)))) {
       if (ReplicaLabels.looksLikeOne(name) && !name.equals(rules.replicaLabel())) {
-        problem +=
-            " To deduplicate live samples from now on: "
-                + ProgramName.calledAs()
-                + " settings ha_replica_label="
-                + shellWord(name);
+        problem += " To deduplicate live samples from now on: " + deduplicating(name);
       }
     }
     String remedy =
         likeliest.stream()
             .limit(SHOWN_MAX)
-            .map(each -> String.join(" ", each.options))
-            .collect(Collectors.joining(", or: ", "If these are the same series, add: ", ""));
+            .map(each -> inWords(each.options))
+            .collect(Collectors.joining(", or ", "If these are the same series, ", ""));
     if (stops) {
       findings.putIfAbsent(remedy, problem);
     } else {
       warnings.add(problem + " " + remedy);
     }
+  }
+
+  private static String inWords(List<String> options) {
+    String added =
+        options.stream().filter(each -> !each.startsWith(WITHOUT)).collect(Collectors.joining(" "));
+    return Stream.concat(
+            options.stream().filter(each -> each.startsWith(WITHOUT)),
+            added.isEmpty() ? Stream.empty() : Stream.of("add: " + added))
+        .collect(Collectors.joining(", and "));
   }
 
   /** Finds a history of the other server of a pair, whose samples lie between the cluster's. */
@@ -408,10 +419,19 @@ final class DuplicateCheck {
         warnings.add(
             "series keep their label "
                 + name
-                + ". If it names the servers of an HA pair, sums count each; to join them, pass --replica-label "
-                + shellWord(name));
+                + ". If it names the servers of an HA pair, sums count each. "
+                + (keptLive.contains(name)
+                    ? "They do so for live samples too, until you run: " + deduplicating(name)
+                    : "To join them, first run: "
+                        + deduplicating(name)
+                        + ". If the senders now use another label, pass --replica-label "
+                        + shellWord(name)));
       }
     });
+  }
+
+  private static String deduplicating(String label) {
+    return ProgramName.calledAs() + " settings ha_replica_label=" + shellWord(label);
   }
 
   private static Set<String> namesOf(Labels labels) {

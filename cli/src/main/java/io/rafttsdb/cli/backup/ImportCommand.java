@@ -271,7 +271,7 @@ public final class ImportCommand implements Callable<Integer>, ClusterOptions.Se
     if (DirectoryImport.sources(supply.directory()).isEmpty()) {
       throw cluster.usage(
           path
-              + " has no blocks: expected a Prometheus data directory, a snapshot of one, or a block. If it holds backups, name one of them"
+              + " has no blocks: expected a Prometheus data directory, a snapshot of one, or a block; for Thanos, Cortex or Mimir, their bucket. If it holds backups, name one of them"
               + (supply instanceof BucketMirror ? "; download a text file first" : ""));
     }
     return new DirectoryImport(

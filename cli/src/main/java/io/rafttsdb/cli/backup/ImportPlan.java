@@ -248,6 +248,18 @@ final class ImportPlan {
 
   List<String> warnings() {
     List<String> warnings = new ArrayList<>();
+    Set<String> ofReceivers = new TreeSet<>();
+    byOrigin.values().stream()
+        .flatMap(List::stream)
+        .filter(block -> block.thanos().labels().containsKey(LabelRules.RECEIVE_TENANT))
+        .forEach(block -> ofReceivers.addAll(block.labels().external().keySet()));
+    ofReceivers.removeAll(rules.options().external().keySet());
+    if (!ofReceivers.isEmpty()) {
+      warnings.add(
+          "if these blocks are of Thanos Receive, their series get labels that its senders lack: "
+              + String.join(", ", ofReceivers)
+              + ". To remove one, pass --label NAME=");
+    }
     for (Origin origin : byOrigin.keySet()) {
       List<SourceBlock> bare =
           taken(origin).stream()

@@ -1,6 +1,5 @@
 package io.rafttsdb.node.backup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -90,8 +89,12 @@ final class BackupCopiesTest {
   }
 
   private byte[] described(int day) {
+    return described(name(day));
+  }
+
+  private byte[] described(String name) {
     return new BackupDescription(
-            name(day),
+            name,
             description.clusterId(),
             description.node(),
             description.shards(),
@@ -292,7 +295,7 @@ final class BackupCopiesTest {
     assertThat(copies.lastMade(cluster)).contains(now);
     now = date.minusSeconds(480);
     try (Turn turn = copies.claim(cluster).orElseThrow()) {
-      byte[] next = new String(described(1), UTF_8).replace("T081500Z", "T080700Z").getBytes(UTF_8);
+      byte[] next = described(Backups.name(now, 1));
       turn.copy(next, BackupCopies.sourceOf(backup), BackupEncoding.PROMETHEUS);
     }
     assertThat(copies.lastMade(cluster)).contains(now);

@@ -13,7 +13,6 @@ import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
-import io.rafttsdb.storage.shard.compact.TimeSlice;
 import io.rafttsdb.storage.shard.part.RelabeledBlock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -73,8 +72,7 @@ public final class BlockPreparation {
           RelabeledBlock.of(
               block, change, same -> ReplicaMerge.joined(same, minMs, endMs), strings, scratch);
       Ulid name = source.ulid().derived((source.idIn(0) + "" + strings).getBytes(UTF_8));
-      // Without the symbols of the series that are left out.
-      return write(name, new TimeSlice(changed, minMs, endMs), minMs, endMs, into);
+      return write(name, changed, minMs, endMs, into);
     }
   }
 
@@ -108,7 +106,7 @@ public final class BlockPreparation {
       Ulid name, BlockReader series, long minMs, long endMs, Path into)
       throws IOException, InterruptedException {
     return new Compactor(new LocalDisk(), into, _ -> {})
-        .build(name, series, minMs, endMs, List.of())
+        .piece(name, series, minMs, endMs, List.of())
         .map(_ -> into.resolve(name.toString()));
   }
 }
