@@ -1,5 +1,6 @@
 /** The page of a node: by the same API that everybody has. */
 
+import { askChoice, offer } from "./chooser";
 import { configuration } from "./cluster/configuration";
 import { type Cluster, cluster, isBlank, leaderless, summary } from "./cluster/state";
 import { ClusterView } from "./cluster/view";
@@ -9,6 +10,7 @@ import { sendersView } from "./diagnosis/senders";
 import { tenantsView } from "./diagnosis/tenants";
 import { byId, h, put } from "./lib/dom";
 import { clock, showUtc } from "./lib/format";
+import { tenant, withTenant } from "./lib/tenant";
 import { MetricsView } from "./metrics/view";
 import { QueryView } from "./query/view";
 import { RulesView } from "./rules/view";
@@ -19,7 +21,12 @@ const BLOCKS_PAUSE_MS = 30_000;
 const reports = new Map(
   Object.entries({ overview: overviewView(), senders: sendersView(), queries: queriesView(), tenants: tenantsView() }),
 );
-const VIEWS = [...reports.keys(), "query", "metrics", "rules", "cluster", "configuration"];
+const CLUSTER_VIEWS = ["overview", "cluster", "configuration"];
+const VIEWS = [...reports.keys(), "query", "metrics", "rules", "cluster", "configuration"].filter(
+  (view) => !tenant || !CLUSTER_VIEWS.includes(view),
+);
+
+const tenants = await askChoice();
 
 const queries = new QueryView();
 const nodes = new ClusterView();
@@ -27,7 +34,7 @@ const asked = (expression: string): void => {
   queries.ask(expression);
   location.hash = "query";
 };
-const rules = new RulesView(asked);
+const rules = new RulesView(asked, Boolean(tenants?.label));
 const metrics = new MetricsView({
   ask: asked,
   consistency: () => queries.consistency(),
@@ -74,7 +81,7 @@ async function open(): Promise<void> {
     if (link.getAttribute("href") === `#${view}`) link.setAttribute("aria-current", "page");
     else link.removeAttribute("aria-current");
   }
-  document.title = `${view === "query" ? "" : `${view} · `}raft-tsdb`;
+  document.title = `${view === "query" ? "" : `${view} · `}${tenant && `${tenant} · `}raft-tsdb`;
   const place = byId("view");
   const report = reports.get(view);
   if (report) {
@@ -136,24 +143,43 @@ choice("theme", "theme", (theme) => {
 });
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => queries.redraw());
 choice("zone", "zone", (zone) => showUtc(zone === "utc"));
-addEventListener("popstate", () => {
-  if (shown === "query") queries.follow();
-});
-document.addEventListener("visibilitychange", () => {
-  if (!document.hidden) look(); // what is there may be hours old
-});
-addEventListener("hashchange", open);
-addEventListener("keydown", (event) => {
-  if (event.key !== "/" || event.ctrlKey || event.metaKey || event.altKey) return;
-  const target = event.composedPath()[0] as HTMLElement;
-  if (target.isContentEditable || ["INPUT", "TEXTAREA", "SELECT"].includes(target.tagName)) return;
-  event.preventDefault();
-  if (shown !== "query") location.hash = "query";
-  queries.focus();
-});
-open();
-keep(look, NODES_PAUSE_MS);
-keep(countProblems, PROBLEMS_PAUSE_MS);
-keep(async () => reports.get(shown)?.refresh(), NODES_PAUSE_MS);
-keep(() => (shown === "rules" ? rules.show() : Promise.resolve()), NODES_PAUSE_MS);
-keep(() => (shown === "cluster" ? nodes.showBlocks() : Promise.resolve()), BLOCKS_PAUSE_MS);
+
+function start(): void {
+  addEventListener("popstate", () => {
+    if (shown === "query") queries.follow();
+  });
+  addEventListener("hashchange", open);
+  addEventListener("keydown", (event) => {
+    if (event.key !== "/" || event.ctrlKey || event.metaKey || event.altKey) return;
+    const target = event.composedPath()[0] as HTMLElement;
+    if (target.isContentEditable || ["INPUT", "TEXTAREA", "SELECT"].includes(target.tagName)) return;
+    event.preventDefault();
+    if (shown !== "query") location.hash = "query";
+    queries.focus();
+  });
+  open();
+  keep(async () => reports.get(shown)?.refresh(), NODES_PAUSE_MS);
+  keep(() => (shown === "rules" ? rules.show() : Promise.resolve()), NODES_PAUSE_MS);
+}
+
+function watchCluster(): void {
+  document.addEventListener("visibilitychange", () => {
+    if (!document.hidden) look(); // what is there may be hours old
+  });
+  keep(look, NODES_PAUSE_MS);
+  keep(countProblems, PROBLEMS_PAUSE_MS);
+  keep(() => (shown === "cluster" ? nodes.showBlocks() : Promise.resolve()), BLOCKS_PAUSE_MS);
+}
+
+/** A node tells a tenant nothing about the whole cluster. */
+function hideCluster(): void {
+  for (const view of CLUSTER_VIEWS) document.querySelector(`nav a[href="#${view}"]`)?.remove();
+  byId("summary").style.visibility = "hidden";
+  document.querySelector("h1 a")?.setAttribute("href", `./${withTenant("")}`);
+}
+
+const instead = offer(tenants);
+if (instead) put(byId("view"), instead);
+else start();
+if (instead || tenant) hideCluster();
+else watchCluster();

@@ -711,3 +711,39 @@ test("a query's time is shown by selector, and a metric has its remedies", async
   await page.getByText("Stop or delete it").click();
   await page.getByText(`raft-tsdb delete '{__name__="it'\\''s"}'`).waitFor();
 });
+
+test("a cluster without tenants has no chooser, and shows nothing under a tenant's name", async () => {
+  await open("/?tenant=shop");
+  await see("so it can't show shop alone");
+  await page.getByRole("link", { name: "Show all series" }).click();
+  await editor().waitFor();
+  assert.ok(await page.locator("#tenant").isHidden());
+});
+
+test("the chosen tenant stays in the address, and is in every request and in the remedies", async () => {
+  await page.route(/status\/tenants/, (route) => route.fulfill({ json: { label: "team", tenants: ["blog", "shop"] } }));
+  await open("/");
+  await addressed("tenant=blog");
+  await editor().waitFor();
+  await page.getByLabel("Tenant", { exact: true }).selectOption("shop");
+  await addressed("tenant=shop");
+  await page.reload();
+  const asked = new Map();
+  page.on("request", (request) => {
+    const path = new URL(request.url()).pathname;
+    if (path.startsWith("/api/") && !path.endsWith("/status/tenants")) asked.set(path, request.headers()["x-scope-orgid"]);
+  });
+  await type("many_things{");
+  await until("the editor's completion", () => asked.has("/api/v1/labels") || asked.has("/api/v1/series"));
+  await type("vector(7)");
+  await page.keyboard.press("Enter");
+  await addressed("vector(7)");
+  await addressed("tenant=shop");
+  await until("the worker's query", () => asked.has("/api/v1/query_range"));
+  await page.getByRole("link", { name: "Metrics", exact: true }).click();
+  await page.getByRole("link", { name: "many_things" }).click();
+  await page.getByText("Stop or delete it").click();
+  await see(`raft-tsdb delete '{__name__="many_things", team="shop"}'`);
+  assert.deepEqual(new Set(asked.values()), new Set(["shop"]));
+  assert.equal(await page.getByRole("link", { name: "Cluster" }).count(), 0);
+});

@@ -4,7 +4,17 @@ import { test } from "node:test";
 import { build } from "esbuild";
 import { healthy, troubled } from "./placements.mjs";
 
-const parts = ["lib/format", "lib/labels", "query/link", "query/reduce", "query/quantile", "metrics/families", "cluster/state"];
+const parts = [
+  "lib/tenant",
+  "metrics/remedies",
+  "lib/format",
+  "lib/labels",
+  "query/link",
+  "query/reduce",
+  "query/quantile",
+  "metrics/families",
+  "cluster/state",
+];
 const { outputFiles } = await build({
   stdin: {
     contents: parts.map((part) => `export * from "./src/${part}";`).join("\n"),
@@ -151,4 +161,18 @@ test("the summary of a scaled-out cluster does not depend on this node's own sha
     assert.deepEqual(page.summary(state(placement)), { text, mood });
     assert.equal(page.isBlank(state(placement)), false);
   }
+});
+
+test("an address keeps its queries when the tenant changes", () => {
+  assert.equal(page.withTenant("?g0.expr=up&tenant=blog", "shop"), "?g0.expr=up&tenant=shop");
+  assert.equal(page.withTenant("?tenant=blog", ""), "");
+});
+
+test("a metric's remedies reach one tenant, or the series of none", () => {
+  assert.deepEqual(page.reach("m", "team", "a.b"), {
+    rule: String.raw`- {source_labels: ["team", __name__], regex: "a\\.b;m", action: drop}`,
+    selector: '{__name__="m", team="a.b"}',
+  });
+  assert.equal(page.reach("m", "team", "").selector, '{__name__="m", team=""}');
+  assert.equal(page.reach("m", "", "").selector, '{__name__="m"}');
 });

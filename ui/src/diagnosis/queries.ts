@@ -48,6 +48,7 @@ const asker = {
 export function queriesView(): ReportView<Queries> {
   const told = h("p", { role: "status" });
   const cancel = async (id: string): Promise<void> => {
+    // Without the tenant's header: only the operator may cancel.
     const answer = await fetch(`api/v1/cluster/queries/cancel?id=${encodeURIComponent(id)}`, { method: "POST" }).catch(
       () => null,
     );

@@ -1,6 +1,7 @@
 import { h } from "../lib/dom";
 import { count, elapsed, short } from "../lib/format";
 import { listing } from "../lib/listing";
+import { withTenant } from "../lib/tenant";
 import { advice, ReportView } from "./report";
 
 interface Tenant {
@@ -18,7 +19,7 @@ interface Tenant {
   };
 }
 
-interface Tenants {
+export interface Tenants {
   label: string;
   tenants: Tenant[];
   omitted: number;
@@ -57,6 +58,7 @@ function draw({ label, tenants, omitted }: Tenants): HTMLElement[] {
       Queries: ({ requests }) => count(requests.queries),
       Failed: ({ requests }) => count(requests.failedQueries),
       "Query time": ({ requests }) => elapsed(requests.querySeconds),
+      Views: ({ name }) => h("span", {}, viewOf(name, "Metrics"), " ", viewOf(name, "Rules")),
     },
     "No tenant has active series or has sent a request yet. Series in blocks are not counted.",
   );
@@ -76,6 +78,9 @@ function draw({ label, tenants, omitted }: Tenants): HTMLElement[] {
   );
   return [usage, ...tenants.filter((each) => each.largestMetrics.length > 0).map(largest)];
 }
+
+const viewOf = (name: string, view: string): HTMLElement =>
+  h("a", { href: `${withTenant("", name)}#${view.toLowerCase()}` }, view);
 
 const largest = ({ name, largestMetrics }: Tenant): HTMLElement =>
   h(

@@ -1,4 +1,5 @@
 /** The node's API. Addresses are relative, so that the page works behind a proxy, too. */
+import { tenantHeader } from "./tenant";
 
 export type Labels = Record<string, string>;
 
@@ -22,7 +23,7 @@ export async function get(path: string, signal?: AbortSignal): Promise<Response>
   const patience = AbortSignal.timeout(PATIENCE_MS);
   let answer: Response;
   try {
-    answer = await fetch(path, { signal: signal ? AbortSignal.any([signal, patience]) : patience });
+    answer = await fetch(path, { headers: tenantHeader, signal: signal ? AbortSignal.any([signal, patience]) : patience });
   } catch (failure) {
     if (signal?.aborted) throw failure;
     throw new NoAnswer("No answer from this node");

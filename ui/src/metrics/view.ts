@@ -1,7 +1,9 @@
 /** All metrics: what they are, how many series each has, which of them grow; and the labels that make so many. */
-import { askData, type Labels, values } from "../lib/api";
+import type { Tenants } from "../diagnosis/tenants";
+import { ask, askData, type Labels, values } from "../lib/api";
 import { button, growing, h, put } from "../lib/dom";
 import { bytes, count, duration, many } from "../lib/format";
+import { tenant } from "../lib/tenant";
 import type { Consistency } from "../query/asker";
 import { type Families, families, familyOf, usualQuery } from "./families";
 import { remedies } from "./remedies";
@@ -23,7 +25,8 @@ interface Metric {
   name: string;
   type: string;
   help: string;
-  series: number;
+  /** Null until a tenant's are counted. */
+  series: number | null;
   /** Series that the Head holds, although all their samples are deleted. */
   deleted: number;
   /** Those with a recent sample, once they are counted. */
@@ -52,6 +55,18 @@ const growthSeconds = ({ minTime }: Cardinality["headStats"]): number => {
   return Math.max(60, age > 2 * HOUR ? HOUR : Math.min(HOUR, Math.round(age / 120) * 60));
 };
 
+/** The Head's statistics are of all tenants. One's own report has its largest metrics; `compare` counts the rest. */
+async function ofTenant(): Promise<Cardinality> {
+  const [own] = (await ask<Tenants>("cluster/tenants", { consistency: "stale" })).tenants;
+  return {
+    headStats: { numSeries: own?.series ?? 0, chunkCount: 0, minTime: 0 },
+    seriesCountByMetricName: (own?.largestMetrics ?? []).map(({ name, series }) => ({ name, value: series })),
+    labelValueCountByLabelName: [],
+    memoryInBytesByLabelName: [],
+    seriesCountByLabelValuePair: [],
+  };
+}
+
 export class MetricsView {
   readonly element = h("div", { class: "metrics" });
   private metrics: Metric[] = [];
@@ -75,7 +90,7 @@ export class MetricsView {
       // The names first: the node has applied everything by then, and its own numbers fit to them.
       const names = await askData<string[]>("label/__name__/values", { limit: LISTED, consistency: this.listener.consistency() });
       const [tsdb, known] = await Promise.all([
-        askData<Cardinality>("status/tsdb", { limit: LISTED }),
+        tenant ? ofTenant() : askData<Cardinality>("status/tsdb", { limit: LISTED }),
         families().catch((): Families => new Map()),
       ]);
       this.take(tsdb, names, known);
@@ -98,7 +113,7 @@ export class MetricsView {
         name,
         type: family?.type ?? "",
         help: family?.help ?? "",
-        series: isDeleted(name) ? 0 : (series.get(name) ?? 0),
+        series: isDeleted(name) ? 0 : (series.get(name) ?? (tenant ? null : 0)),
         deleted: isDeleted(name) ? (series.get(name) ?? 0) : 0,
         live: null,
         grown: earlier.get(name) ?? null,
@@ -145,7 +160,7 @@ export class MetricsView {
           ),
         ),
       ),
-      h("div", { class: "beside" }, this.detail, cardinality(tsdb)),
+      h("div", { class: "beside" }, this.detail, !tenant && cardinality(tsdb)),
     );
     this.fill();
   }
@@ -181,6 +196,7 @@ export class MetricsView {
     const newer = new Map(now.map(({ metric, value }) => [metric.__name__, value]));
     for (const metric of this.metrics) {
       metric.live = newer.get(metric.name) ?? 0;
+      metric.series ??= metric.live;
       metric.grown = metric.live - (earlier.get(metric.name) ?? 0);
     }
     this.fill();
@@ -251,7 +267,7 @@ function order(a: Metric, b: Metric, by: Column): number {
 }
 
 function row({ name, type, help, series, deleted, live, grown }: Metric): HTMLElement {
-  const ended = series - (live ?? series);
+  const ended = series === null || live === null ? 0 : series - live;
   const note = deleted > 0 ? `${count(deleted)} deleted` : ended > 0 && `${count(ended)} ended or deleted`;
   const change = grown === null ? "" : grown > 0 ? `+${count(grown)}` : grown < 0 ? `−${count(-grown)}` : "0";
   return h(
@@ -259,7 +275,7 @@ function row({ name, type, help, series, deleted, live, grown }: Metric): HTMLEl
     {},
     h("td", {}, h("a", { href: `#metrics/${encodeURIComponent(name)}`, title: help }, name)),
     h("td", { class: "type" }, type),
-    h("td", { class: "number" }, count(series), note && h("small", { class: "quiet" }, note)),
+    h("td", { class: "number" }, series !== null && count(series), note && h("small", { class: "quiet" }, note)),
     h("td", { class: `number${grown ? "" : " quiet"}` }, change),
     h("td", { class: "extra", title: help }, help),
   );

@@ -1,5 +1,6 @@
 /** Asks queries by way of the worker. */
 import { NoAnswer, Refusal } from "../lib/api";
+import { withTenant } from "../lib/tenant";
 import type { Answer, Asked, Curves, Grid, Reply, Rows } from "./answers";
 
 const waiting = new Map<number, (reply: Reply["answer"]) => void>();
@@ -8,7 +9,7 @@ let last = 0;
 
 function started(): Worker {
   if (worker) return worker;
-  worker = new Worker("worker.js", { type: "module" });
+  worker = new Worker(`worker.js${withTenant("")}`, { type: "module" });
   worker.addEventListener("message", ({ data }: MessageEvent<Reply>) => {
     waiting.get(data.id)?.(data.answer);
     waiting.delete(data.id);

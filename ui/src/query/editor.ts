@@ -20,6 +20,7 @@ import { EditorState, Prec } from "@codemirror/state";
 import { EditorView, keymap, placeholder } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { PromQLExtension } from "@prometheus-io/codemirror-promql";
+import { tenantHeader } from "../lib/tenant";
 import type { Families } from "../metrics/families";
 
 export interface Options {
@@ -101,7 +102,8 @@ export function create(host: HTMLElement, options: Options): Editor {
       fetchFn: async (input, init) => {
         const path = String(input);
         if (path.endsWith("/metadata")) return Response.json({ status: "success", data: await known(options) });
-        return fetch(`${path}${path.includes("?") ? "&" : "?"}consistency=stale`, init);
+        const headers = { ...Object.fromEntries(new Headers(init?.headers)), ...tenantHeader };
+        return fetch(`${path}${path.includes("?") ? "&" : "?"}consistency=stale`, { ...init, headers });
       },
     },
     maxMetricsMetadata: 50_000,

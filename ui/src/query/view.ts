@@ -1,5 +1,6 @@
 /** All queries of the page, with one time for all, so that their graphs can be compared. */
 import { button, h, put } from "../lib/dom";
+import { tenant, withTenant } from "../lib/tenant";
 import type { Consistency } from "./asker";
 import { past } from "./history";
 import { type Question, readLink, type Span, type State, writeLink } from "./link";
@@ -7,7 +8,7 @@ import { Panel } from "./panel";
 import { Times } from "./times";
 
 /** Worth a look on every node: it writes these itself. The first needs one sample only, and differs between nodes. */
-const EXAMPLES: [string, string][] = [
+const NODE_EXAMPLES: [string, string][] = [
   ["Memory usage", "sum by (instance) (jvm_memory_used_bytes)"],
   ["Samples stored per second", "sum by (instance) (rate(raft_tsdb_samples_stored_total[1m]))"],
   ["CPU usage", "rate(process_cpu_seconds_total[1m])"],
@@ -16,6 +17,14 @@ const EXAMPLES: [string, string][] = [
   // Without a majority nobody can write a 0, so a node whose samples have stopped counts as down too.
   ["Is everything up?", '0 * (up{job="raft-tsdb"} unless last_over_time(up{job="raft-tsdb"}[1m])) or up'],
 ];
+
+/** A tenant does not see the nodes' series. */
+const TENANT_EXAMPLES: [string, string][] = [
+  ["Targets that are up", "sum by (job) (up)"],
+  ["Samples per scrape", "sum by (job) (scrape_samples_scraped)"],
+];
+
+const EXAMPLES = tenant ? TENANT_EXAMPLES : NODE_EXAMPLES;
 
 const HELP = "In a graph: drag to zoom in, double click to zoom out, drag the time axis to move. Press / to edit the query.";
 
@@ -171,7 +180,7 @@ export class QueryView {
   }
 
   private write(state: State = { questions: this.panels.map((panel) => panel.state), span: this.span }): void {
-    const address = location.pathname + writeLink(state);
+    const address = location.pathname + withTenant(writeLink(state));
     if (address !== location.pathname + location.search) history.pushState(null, "", address + location.hash);
     this.address = location.search;
     if (past().length > 0) put(this.examples);

@@ -3,6 +3,7 @@ import { askData, toNumber } from "../lib/api";
 import { button, h, put } from "../lib/dom";
 import { count, duration, many, roughly, short, time } from "../lib/format";
 import { seriesElement } from "../lib/labels";
+import { tenant, withTenant } from "../lib/tenant";
 import { type Alert, filterGroups, type Group, isIn, type Rule, STATES, type State } from "./groups";
 
 const MOODS: Record<string, string> = { firing: "bad", pending: "warn", failing: "bad" };
@@ -47,7 +48,16 @@ export class RulesView {
   readonly element = h("div", { class: "rules" }, this.controls, this.failure, this.unheard, this.list);
 
   /** `ask` opens an expression as a query. */
-  constructor(private readonly ask: (expression: string) => void) {}
+  constructor(
+    private readonly ask: (expression: string) => void,
+    private readonly hasTenants: boolean,
+  ) {
+    if (hasTenants && !tenant) {
+      this.element.prepend(
+        h("p", { class: "quiet" }, "These are the operator's rules. For a tenant's, choose it at the top of the page."),
+      );
+    }
+  }
 
   async show(): Promise<void> {
     try {
@@ -56,6 +66,7 @@ export class RulesView {
       put(this.failure);
       this.list.classList.remove("old");
       this.draw();
+      if (tenant) return; // the Alertmanagers are the operator's
       const known = await askData<{ activeAlertmanagers: unknown[] }>("alertmanagers").catch(() => null);
       this.unheard.hidden = groups.length === 0 || known?.activeAlertmanagers.length !== 0;
     } catch (failure) {
@@ -89,7 +100,12 @@ export class RulesView {
       put(
         this.list,
         h("h2", {}, "Rules"),
-        h("p", {}, "The cluster has no rules. To load a Prometheus rule file: ", h("code", {}, "raft-tsdb rules load FILE")),
+        h(
+          "p",
+          {},
+          `${tenant ? "This tenant" : "The cluster"} has no rules${this.hasTenants && !tenant ? " of its own" : ""}. To load a Prometheus rule file: `,
+          h("code", {}, `raft-tsdb rules load FILE${tenant && ` --tenant ${tenant}`}`),
+        ),
       );
       return;
     }
@@ -156,7 +172,15 @@ export class RulesView {
         lastError !== undefined && h("div", { class: "bad" }, lastError),
         lastSeriesFetched === 0 && h("div", { class: "warn" }, "No matching series"),
       ),
-      h("td", {}, h("a", { href: `graph?g0.expr=${encodeURIComponent(query)}&g0.tab=1`, onclick: open }, h("code", {}, query))),
+      h(
+        "td",
+        {},
+        h(
+          "a",
+          { href: `graph${withTenant(`g0.expr=${encodeURIComponent(query)}&g0.tab=1`)}`, onclick: open },
+          h("code", {}, query),
+        ),
+      ),
     );
   }
 }

@@ -101,6 +101,35 @@ final class SettingsCommandTest {
     return Program.run(all.toArray(String[]::new));
   }
 
+  private Program.Run as(String tenant, String... words) {
+    List<String> all = new ArrayList<>(List.of(words));
+    all.addAll(List.of("--tenant", tenant, "--url", url(1)));
+    return Program.run(all.toArray(String[]::new));
+  }
+
+  @Test
+  void aTenantCanBeChosenOnceTheLabelIsSetAndNeverForTheWholeCluster() {
+    for (String command : List.of("write m\t1", "delete m --yes", "rules delete all", "bench")) {
+      Program.Run refused = as("shop", command.split(" "));
+      assertThat(refused.out()).as(command).contains("the cluster has no tenants");
+      assertThat(refused.exitCode()).as(command).isEqualTo(ExitCode.NOT_DONE);
+    }
+    for (String command : List.of("settings retention_time=1d", "status", "queries --cancel a/b")) {
+      Program.Run refused = as("shop", command.split(" "));
+      assertThat(refused.err()).as(command).contains("takes no tenant: leave out --tenant");
+      assertThat(refused.exitCode()).as(command).isEqualTo(ExitCode.USAGE);
+    }
+    assertThat(as("shop|blog", "query", "m").err()).contains("--tenant: expected 1 to 128");
+
+    await().atMost(START_MAX).until(() -> asked(1, "tenant_label=team", "--yes").exitCode() == 0);
+    await().atMost(START_MAX).until(() -> as("shop", "write", "m 1").exitCode() == 0);
+    assertThat(as("blog", "write", "m 2").exitCode()).isZero();
+    assertThat(as("shop", "query", "m").out()).contains("team=\"shop\"").doesNotContain("blog");
+    assertThat(as("blog", "delete", "m", "--dry-run").out())
+        .contains("team=\"blog\"")
+        .doesNotContain("shop");
+  }
+
   private String status(int node) throws Exception {
     return send(HttpRequest.newBuilder(URI.create(url(node) + "/api/v1/cluster/status"))).body();
   }

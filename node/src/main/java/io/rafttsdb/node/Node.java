@@ -98,6 +98,7 @@ import io.rafttsdb.node.shard.ShardMetrics;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.usage.Senders;
 import io.rafttsdb.node.usage.TenantUsage;
+import io.rafttsdb.node.web.TenantChoice;
 import io.rafttsdb.node.web.WebPage;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
@@ -506,6 +507,7 @@ public final class Node implements AutoCloseable {
   private Router routes() {
     Router.Builder router = Router.builder();
     WebPage.register(router, security != null);
+    TenantChoice.register(router, KnownSettings.tenantLabel(table));
     metrics.register(router);
 
     write.register(router);

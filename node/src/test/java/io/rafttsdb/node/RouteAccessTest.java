@@ -47,7 +47,7 @@ final class RouteAccessTest {
     "GET,     /api/v1/cluster/settings,              READ",
     "GET,     /api/v1/cluster/blocks,                READ",
     "GET,     /api/v1/cluster/blocks/built,          ADMIN",
-    "GET,     /,                                     READ_OWN",
+    "GET,     /,                                     PAGE",
     "POST,    /api/v1/cluster/settings,              ADMIN",
     "DELETE,  /api/v1/cluster/members/node1,         ADMIN",
     "GET,     /api/v1/cluster/members/node1/status,  READ",

@@ -129,6 +129,22 @@ final class TenantIsolationTest {
     nodes.close();
   }
 
+  @Test
+  void thePageOpensBeforeATenantIsChosenAndOffersOnlyTheUsersOwn() throws Exception {
+    Client undecided = new Client(gateway, "");
+    assertThat(undecided.get("/")).startsWith("200");
+    assertThat(undecided.get("/page.js")).startsWith("200");
+    assertThat(undecided.get("/api/v1/labels")).startsWith("400");
+    Map.of(gateway, "\"x\",\"y\"", ofX, "\"x\"", admin, "")
+        .forEach((secret, tenants) ->
+            await()
+                .atMost(NodesInProcess.LIMIT)
+                .untilAsserted(() ->
+                    assertThat(new Client(secret, "").get("/api/v1/status/tenants"))
+                        .isEqualToIgnoringWhitespace(
+                            "200 {\"label\":\"tenant\",\"tenants\":[" + tenants + "]}")));
+  }
+
   private static void operate(String path) {
     await()
         .atMost(NodesInProcess.LIMIT)

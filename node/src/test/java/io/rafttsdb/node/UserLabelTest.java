@@ -113,6 +113,7 @@ final class UserLabelTest {
           "/api/v1/targets",
           "/api/v1/targets/metadata",
           "/api/v1/status/buildinfo",
+          "/api/v1/status/tenants",
           "/api/v1/status/walreplay");
 
   /** They tell of all series, of the node or of the cluster, or change these. */

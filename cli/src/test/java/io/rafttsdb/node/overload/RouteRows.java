@@ -331,6 +331,7 @@ final class RouteRows {
         "GET /api/v1/status/walreplay");
     fixed(
         "reports a fixed set of values",
+        "GET /api/v1/status/tenants",
         "GET /-/healthy",
         "GET /-/ready",
         "GET /health",

@@ -14,6 +14,11 @@ public enum Access {
   SEND,
 
   /**
+   * Readers, also before they have named their tenant: the handler shows nothing that is stored.
+   */
+  PAGE,
+
+  /**
    * Readers, also those with a label: the handler must enforce it, or show nothing that is stored.
    */
   READ_OWN,

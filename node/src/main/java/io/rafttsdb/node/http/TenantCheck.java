@@ -57,7 +57,7 @@ public final class TenantCheck {
 
   /** Follows the {@link AccessCheck}. {@code named} has the values of the header. Never blocks. */
   Decision check(Pass pass, Access needed, List<String> named, Supplier<String> address) {
-    boolean needsLabel = !named.isEmpty() || !pass.tenants().isEmpty();
+    boolean needsLabel = !named.isEmpty() || (!pass.tenants().isEmpty() && needed != Access.PAGE);
     if (needed == Access.ANYONE || (!needsLabel && pass.label() == null)) {
       return pass;
     }
@@ -99,7 +99,7 @@ public final class TenantCheck {
     }
     if (named.size() > 1
         || (named.isEmpty() ? own == null : !TenantSettings.isName(named.getFirst()))) {
-      return new Refusal(
+      return new Refusal( // the Java client recognizes a cluster with tenants by these words
           400,
           "expected the header "
               + HEADER

@@ -190,7 +190,7 @@ public final class Users {
     return switch (access) {
       case ANYONE, USER -> null;
       case SEND -> Role.SEND;
-      case READ, READ_OWN -> Role.READ;
+      case READ, READ_OWN, PAGE -> Role.READ;
       case BACKUP -> Role.BACKUP;
       case WRITE -> Role.WRITE;
       case ADMIN, ADMIN_OWN, NODES -> Role.ADMIN;

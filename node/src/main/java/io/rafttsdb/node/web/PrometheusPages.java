@@ -25,8 +25,8 @@ final class PrometheusPages {
           "/config", "configuration",
           "/flags", "configuration");
 
-  /** Only a query panel's parameters are passed on: others may be InfluxDB's credentials. */
-  private static final Pattern PANEL_PARAMETER = Pattern.compile("g\\d+\\.\\w+");
+  /** Only the page's own parameters are passed on: others may be InfluxDB's credentials. */
+  private static final Pattern PAGE_PARAMETER = Pattern.compile("g\\d+\\.\\w+|tenant");
 
   private static final String NO_TARGETS =
       """
@@ -66,7 +66,7 @@ final class PrometheusPages {
     StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
     for (String name : new TreeSet<>(request.parameters().keySet())) {
       String value = request.parameter(name);
-      if (value != null && PANEL_PARAMETER.matcher(name).matches()) {
+      if (value != null && PAGE_PARAMETER.matcher(name).matches()) {
         query.add(name + "=" + URLEncoder.encode(value, UTF_8));
       }
     }

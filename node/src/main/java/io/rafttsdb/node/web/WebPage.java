@@ -47,11 +47,11 @@ public final class WebPage {
   /** Registers the page and its files. Links to Prometheus's {@code /graph} open it too. */
   public static void register(Router.Builder router, boolean hasTls) {
     router
-        .get("/", Access.READ_OWN, request -> file(PAGE, request))
-        .get("/graph", Access.READ_OWN, request -> file(PAGE, request));
+        .get("/", Access.PAGE, request -> file(PAGE, request))
+        .get("/graph", Access.PAGE, request -> file(PAGE, request));
     FILES
         .keySet()
-        .forEach(name -> router.get("/" + name, Access.READ_OWN, request -> file(name, request)));
+        .forEach(name -> router.get("/" + name, Access.PAGE, request -> file(name, request)));
     PrometheusPages.register(router, hasTls);
   }
 

@@ -165,7 +165,10 @@ final class UsersTest {
     assertThat(check(users, Access.READ_OWN, "Bearer s", false))
         .isEqualTo(
             new Pass(
-                "team-x", label, Set.of(), Set.of(Access.ANYONE, Access.USER, Access.READ_OWN)));
+                "team-x",
+                label,
+                Set.of(),
+                Set.of(Access.ANYONE, Access.USER, Access.PAGE, Access.READ_OWN)));
     assertThat(check(users, Access.READ_OWN, "Bearer " + SECRET, false))
         .isInstanceOfSatisfying(Pass.class, pass -> assertThat(pass.label()).isNull());
     assertThat(check(users, Access.READ_OWN, "Bearer s", true)).isEqualTo(Pass.TO_ALL);

@@ -1,0 +1,36 @@
+package io.rafttsdb.node.web;
+
+import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.http.AccessCheck.Pass;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.http.TenantCheck;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The tenants among which the page's user may choose.
+ *
+ * @param label the setting tenant_label; empty if the cluster has no tenants
+ * @param tenants empty for an unrestricted user; {@link TenantCheck#ANY} stands for each one
+ */
+public record TenantChoice(String label, List<String> tenants) {
+
+  public static void register(Router.Builder router, TenantCheck.Source setting) {
+    router.get(
+        "/api/v1/status/tenants",
+        Access.PAGE,
+        request -> answer(setting.label(), request.client().pass()));
+  }
+
+  private static HttpReply answer(@Nullable String label, Pass pass) {
+    if (label == null) {
+      return HttpReply.unavailable("this node does not know yet whether the cluster has tenants");
+    }
+    List<String> tenants =
+        pass.tenant().isEmpty()
+            ? pass.tenants().stream().sorted().toList()
+            : List.of(pass.tenant());
+    return HttpReply.json(new TenantChoice(label, tenants));
+  }
+}
