@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.OutputStreamAppender;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.rafttsdb.node.text.Passwords;
 import io.rafttsdb.raft.ShardLog;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -78,7 +79,9 @@ public final class LogLines extends PatternLayoutEncoder {
 
   @Override
   public byte[] encode(ILoggingEvent event) {
-    byte[] line = format.equalsIgnoreCase(JSON) ? json(event) : super.encode(event);
+    String text = format.equalsIgnoreCase(JSON) ? json(event) : getLayout().doLayout(event);
+    // Lines quote queries, labels and the errors of libraries, any of which may hold a URL.
+    byte[] line = Passwords.hiddenInText(text).getBytes(UTF_8);
     synchronized (kept) {
       kept.addLast(
           new String(line, 0, Math.min(line.length, KEPT_BYTES_MAX), UTF_8).stripTrailing());
@@ -101,7 +104,7 @@ public final class LogLines extends PatternLayoutEncoder {
     return "this process has a logging configuration of its own, and does not keep its lines";
   }
 
-  private byte[] json(ILoggingEvent event) {
+  private String json(ILoggingEvent event) {
     // Goes through a String: a lone surrogate, which a client may have sent, becomes a question
     // mark there, whereas a byte generator would throw.
     StringWriter line = new StringWriter();
@@ -123,6 +126,6 @@ public final class LogLines extends PatternLayoutEncoder {
     } catch (IOException e) {
       throw new UncheckedIOException("internal error while formatting a log line", e);
     }
-    return line.append('\n').toString().getBytes(UTF_8);
+    return line.append('\n').toString();
   }
 }

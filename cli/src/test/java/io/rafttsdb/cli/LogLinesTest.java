@@ -52,6 +52,14 @@ final class LogLinesTest {
                 text));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"text", "json"})
+  void noLineHasThePasswordOfAUrl(String format) {
+    assertThat(line(format, "failed: http://u:Qx7/Lm2@am", new IOException("s3://u:Qx7@bucket")))
+        .contains("failed: http://xxx@am")
+        .doesNotContain("Qx7");
+  }
+
   @Test
   void anUnpairedSurrogateDoesNotCorruptTheLine() throws Exception {
     String line = line("json", "a\ud83db", null);

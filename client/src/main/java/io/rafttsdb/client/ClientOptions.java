@@ -52,10 +52,11 @@ public record ClientOptions(
       throw new IllegalArgumentException("no node address, expected at least one");
     }
     for (URI node : nodes) {
-      if (node.getUserInfo() != null) {
+      // With a slash or an at sign in the password, URI finds neither a user nor a host.
+      if (node.getUserInfo() != null || (node.getHost() == null && node.toString().contains("@"))) {
         throw new IllegalArgumentException(
             "address of "
-                + node.getHost()
+                + (node.getHost() == null ? "a node" : node.getHost())
                 + " contains a user name or password: pass them as credentials instead");
       }
       if (node.getHost() == null || !SCHEMES.contains(node.getScheme())) {

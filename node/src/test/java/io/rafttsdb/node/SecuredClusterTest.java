@@ -101,13 +101,22 @@ final class SecuredClusterTest {
       assertThat(nodes.get(follower, "/metrics", "Authorization", reader).body())
           .contains("raft_tsdb_certificate_expiry_timestamp_seconds");
       await().atMost(LIMIT).until(() -> nodes.get(follower, "/-/ready").statusCode() == 200);
+      for (String refused :
+          List.of(
+              "cluster/settings?alertmanagers=Qx7",
+              "cluster/members?http=u:Qx7/Lm2@host&password=Qx7")) {
+        assertThat(nodes.post(follower, "/api/v1/" + refused, new byte[0]).statusCode())
+            .isEqualTo(400);
+      }
       logger.detachAppender(audit);
       logger.setLevel(null);
       assertThat(audit.list)
           .as("only on the node that was asked")
           .extracting(ILoggingEvent::getFormattedMessage)
-          .containsExactly(
-              "user admin at 127.0.0.1: POST \"/api/v1/cluster/settings\" \"retention_time=30d\"");
+          .hasSize(5)
+          .noneMatch(line -> line.contains("Qx7"))
+          .startsWith(
+              "user admin at 127.0.0.1: POST \"/api/v1/cluster/settings\" \"retention_time\"");
       assertThatAStrangerGetsNothing(nodes, follower);
       assertThatForeignClientsAreUnderstood(nodes, follower, sender, reader);
 

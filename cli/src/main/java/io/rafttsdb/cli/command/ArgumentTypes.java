@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.text.Passwords;
 import io.rafttsdb.storage.api.BlockEncoding;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -170,7 +171,7 @@ public final class ArgumentTypes {
     public URI convert(String written) {
       Matcher parts = FORM.matcher(written.strip());
       if (!parts.matches()) {
-        throw wrong(EXPECTED, written, null);
+        throw wrong(EXPECTED, Passwords.hiddenInAddress(written), null);
       }
       String scheme = parts.group("scheme");
       String port = parts.group("port");

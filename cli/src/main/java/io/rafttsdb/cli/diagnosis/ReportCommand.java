@@ -10,6 +10,7 @@ import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.cluster.messages.StatusReport;
 import io.rafttsdb.node.diagnosis.BugReportEndpoints;
 import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
+import io.rafttsdb.node.text.Passwords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
-import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -65,8 +65,6 @@ public final class ReportCommand implements Callable<Integer> {
           DiagnosisEndpoints.QUERIES,
           "largest.json",
           "/api/v1/status/tsdb");
-
-  private static final Pattern URL_CREDENTIALS = Pattern.compile("://[^/\\s\"]*@");
 
   @Option(
       names = "--to",
@@ -151,6 +149,6 @@ public final class ReportCommand implements Callable<Integer> {
 
   private static void add(ZipOutputStream zip, String name, String text) throws IOException {
     zip.putNextEntry(new ZipEntry(name));
-    zip.write(URL_CREDENTIALS.matcher(text).replaceAll("://xxx@").getBytes(UTF_8));
+    zip.write(Passwords.hiddenInText(text).getBytes(UTF_8));
   }
 }

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.http;
 
+import io.rafttsdb.node.text.Passwords;
 import io.rafttsdb.promql.ast.Quoting;
 import java.util.Locale;
 import java.util.function.Supplier;
@@ -14,7 +15,13 @@ final class AuditLog {
 
   private static final int VALUE_CHARS_MAX = 500;
   private static final int VALUES_MAX = 40;
-  private static final Pattern URL_CREDENTIALS = Pattern.compile("//[^/@]*@");
+
+  /** No route has such parameters, but clients send them. {@code p} is InfluxDB's password. */
+  private static final Pattern SECRET_NAME =
+      Pattern.compile("(?i)^p$|pass|pwd|secret|token|key|auth|credential");
+
+  /** A value that it refuses can be anything. It logs those that it accepts itself. */
+  private static final String SETTINGS = "/api/v1/cluster/settings";
 
   /**
    * These change nothing: the pieces of an upload, whose import is logged, and the steps of a
@@ -44,9 +51,9 @@ final class AuditLog {
     String forwardedFor = request.header("X-Forwarded-For");
     String parameters =
         request.parameters().entrySet().stream()
-            .filter(each -> !each.getKey().equals("p")) // InfluxDB's password
             .flatMap(each ->
-                each.getValue().stream().map(value -> " " + quoted(each.getKey() + "=" + value)))
+                each.getValue().stream()
+                    .map(value -> " " + quoted(parameter(request.path(), each.getKey(), value))))
             .limit(VALUES_MAX)
             .collect(Collectors.joining());
     return String.format(
@@ -60,9 +67,16 @@ final class AuditLog {
         parameters);
   }
 
+  private static String parameter(String path, String name, String value) {
+    String shown = Passwords.hiddenInAddress(name); // the rest of a password with an ampersand
+    if (path.equals(SETTINGS) || SECRET_NAME.matcher(name).find()) {
+      return shown;
+    }
+    return shown + "=" + (name.equals("match[]") ? value : Passwords.hiddenInAddress(value));
+  }
+
+  /** Hides first, since a URL that is cut short may lack its at sign. */
   private static String quoted(String text) {
-    String masked = URL_CREDENTIALS.matcher(text).replaceAll("//xxx@");
-    return Quoting.quote(
-        masked.length() > VALUE_CHARS_MAX ? masked.substring(0, VALUE_CHARS_MAX) + "..." : masked);
+    return Quoting.quote(Caller.shortened(Passwords.hiddenInText(text), VALUE_CHARS_MAX));
   }
 }

@@ -3,6 +3,7 @@ package io.rafttsdb.node.settings;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.text.Passwords;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.KeyValue;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -58,6 +60,9 @@ public record RuleSettings(
 
   /** Of the keys in shard 0; the name of the setting follows. */
   public static final String PREFIX = "settings/";
+
+  /** As in https://proxy.example/@team, which has no colon that could begin a password. */
+  private static final Pattern AT_SIGN_IN_PATH = Pattern.compile("\\s*https?://[^:/@]+/[^:]*");
 
   public static final RuleSettings DEFAULT =
       new RuleSettings(
@@ -120,6 +125,23 @@ public record RuleSettings(
         : Optional.empty();
   }
 
+  /**
+   * For new values, before they are parsed: an error would quote a part of a password with a comma,
+   * and one that begins with a slash would pass as a path.
+   */
+  static void requireNoCredentials(String name, String text) {
+    if ((name.equals(ALERTMANAGERS) || name.equals(EXTERNAL_URL))
+        && text.contains("@")
+        && !AT_SIGN_IN_PATH.matcher(text).matches()) {
+      throw new IllegalArgumentException(
+          name
+              + ": expected an address such as http://alerts.example:9093, without a user or password"
+              + (name.equals(ALERTMANAGERS)
+                  ? "; give those as alertmanager.user and alertmanager.secret-file in each node's configuration"
+                  : ""));
+    }
+  }
+
   /** A copy with the named settings replaced by values parsed from stored text. */
   public RuleSettings with(Map<String, String> texts) {
     return new RuleSettings(
@@ -178,6 +200,7 @@ public record RuleSettings(
       // reported below
     }
     throw new IllegalArgumentException(
-        "expected an address such as http://alerts.example:9093, got " + text);
+        "expected an address such as http://alerts.example:9093, got "
+            + Passwords.hiddenInAddress(text));
   }
 }

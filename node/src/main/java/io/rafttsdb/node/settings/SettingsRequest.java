@@ -26,6 +26,7 @@ public record SettingsRequest(
     requireKnown(values.keySet());
     Map<String, String> texts = new TreeMap<>();
     values.forEach((name, all) -> texts.put(name, single(name, all)));
+    texts.forEach(RuleSettings::requireNoCredentials);
     SettingsRequest request =
         new SettingsRequest(
             SettingsTable.changeOf(SettingsTable.parse(SettingsTable.OF_SHARDS, texts)),
