@@ -16,6 +16,7 @@ import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.promql.PromQl;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
@@ -62,7 +63,7 @@ public final class Rules implements MetricSource, AutoCloseable {
     SlotStore state = new SlotStore(store, outbox);
     // An alert's end by a wrong local clock would resolve it.
     InstantSource clock = clockGauge.agreedClock();
-    this.notifier = new Notifier(clock, ownUrl, access);
+    this.notifier = new Notifier(clock, ownUrl, access, () -> TenantSettings.in(table.settings()));
     this.health = new GroupHealth(rules, state, clock);
     Backlog backlog = new Backlog();
     RuleContext context = new RuleContext(rules, state, queries, clock, counters, tracker);

@@ -171,10 +171,15 @@ public record TenantSettings(
    * name.
    */
   public String tenantOf(Labels series) {
-    if (!isOn()) {
-      return "";
-    }
-    String value = series.get(label);
+    return isOn() ? nameOrEmpty(series.get(label)) : "";
+  }
+
+  /** Likewise for the labels of an alert. */
+  public String tenantOf(Map<String, String> labels) {
+    return isOn() ? nameOrEmpty(labels.getOrDefault(label, "")) : "";
+  }
+
+  private static String nameOrEmpty(String value) {
     return isName(value) ? value : "";
   }
 

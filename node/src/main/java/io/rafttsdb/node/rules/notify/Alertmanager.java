@@ -2,6 +2,7 @@ package io.rafttsdb.node.rules.notify;
 
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.monitor.MetricSink;
+import io.rafttsdb.node.rules.notify.AlertQueue.Batch;
 import io.rafttsdb.node.rules.notify.AlertmanagerClient.Answer;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.storage.api.FailureText;
@@ -10,21 +11,15 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SequencedMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One Alertmanager and its send queue, which holds only the newest state of each alert. A batch
- * stays in the queue while it is sent, so a failure has nothing to put back over a newer state.
- * Each has its own thread, so that one that hangs delays no other. Thread-safe.
+ * Sends the alerts of an {@link AlertQueue} to one Alertmanager. Each has its own thread, so that
+ * one that hangs delays no other. Thread-safe.
  */
 public final class Alertmanager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Alertmanager.class);
@@ -37,31 +32,31 @@ public final class Alertmanager implements AutoCloseable {
    */
   private static final int QUEUE_HEAP_SHARE = 8;
 
-  private static final int ALERTS_PER_REQUEST = 256;
-
-  /** A request takes no more alerts once it has about so many bytes. */
-  private static final int REQUEST_LENGTH = 1 << 20;
-
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+  /** Longer, since thousands of tenants may be refused for days. */
+  private static final Duration TENANT_PAUSE = Duration.ofSeconds(10);
+
   private static final Duration WARNING_PAUSE = Duration.ofMinutes(1);
   private static final int SUCCESS_CLASS = 2; // HTTP 2xx
+  private static final int CLIENT_ERROR_CLASS = 4;
 
   /** Some alerts are invalid, and the others are stored. */
   private static final int BAD_REQUEST = 400;
 
+  /** The credentials are the operator's, whichever tenant the request is for. */
+  private static final int UNAUTHORIZED = 401;
+
   private final URI address;
   private final InstantSource clock;
   private final long queueBytesMax;
+  private final AlertQueue queue;
   private final AlertmanagerClient client;
   private final Thread thread;
 
-  // Guarded by this.
-  private final SequencedMap<Place, Place> waiting = new LinkedHashMap<>();
-  private long waitingBytes;
-  private boolean isClosed;
-
   private final Warning invalid = new Warning();
   private final Warning failed = new Warning();
+  private final Warning ofTenant = new Warning();
   private final Warning full = new Warning();
 
   private final LongAdder sent = new LongAdder();
@@ -70,7 +65,7 @@ public final class Alertmanager implements AutoCloseable {
   private volatile @Nullable Boolean works;
 
   private final LongAdder errors = new LongAdder();
-  private final LongAdder dropped = new LongAdder();
+  private final LongAdder refused = new LongAdder();
 
   Alertmanager(URI address, AlertmanagerAccess access, InstantSource clock) {
     this(address, access, clock, Runtime.getRuntime().maxMemory());
@@ -81,27 +76,14 @@ public final class Alertmanager implements AutoCloseable {
     this.client = new AlertmanagerClient(this.address, access);
     this.clock = clock;
     this.queueBytesMax = heapBytes / QUEUE_HEAP_SHARE;
+    this.queue = new AlertQueue(clock, queueBytesMax);
     this.thread = Thread.ofPlatform().name("alertmanager").daemon().unstarted(this::run);
     thread.start();
   }
 
-  synchronized void enqueue(List<Notification> notifications) {
-    int lost = 0;
-    for (Notification each : notifications) {
-      // A newer state keeps the older one's place, or resends could keep the last waiting for ever.
-      Place place = new Place(each);
-      Place taken = waiting.putIfAbsent(place, place);
-      waitingBytes += each.memoryBytes();
-      if (taken != null) {
-        waitingBytes -= taken.newest.memoryBytes();
-        taken.newest = each;
-      }
-      for (; waitingBytes > queueBytesMax; lost++) {
-        waitingBytes -= waiting.pollFirstEntry().getValue().newest.memoryBytes();
-      }
-    }
+  void enqueue(List<Notification> notifications) {
+    int lost = queue.add(notifications);
     if (lost > 0) {
-      dropped.add(lost);
       full.log(
           "has a full alert queue of "
               + (queueBytesMax >> 20)
@@ -109,16 +91,14 @@ public final class Alertmanager implements AutoCloseable {
               + lost
               + " alerts were dropped; the queue grows with the heap (-Xmx)");
     }
-    notifyAll();
   }
 
   private void run() {
     try {
-      for (List<Notification> next = batch(); !next.isEmpty(); next = batch()) {
-        if (send(next)) {
-          remove(next);
-        } else {
-          postpone(next);
+      while (!thread.isInterrupted()) {
+        Batch batch = queue.next();
+        if (!send(batch)) {
+          queue.postpone(batch, batch.tenant().isEmpty() ? Duration.ZERO : TENANT_PAUSE, false);
           Pause.of(RETRY_PAUSE);
         }
       }
@@ -127,85 +107,51 @@ public final class Alertmanager implements AutoCloseable {
     }
   }
 
-  /** Waits for the next batch; empty once closed. */
-  private synchronized List<Notification> batch() throws InterruptedException {
-    while (!isClosed) {
-      List<Notification> batch = first();
-      if (!batch.isEmpty()) {
-        return batch;
-      }
-      wait();
-    }
-    return List.of();
-  }
-
-  /** Drops expired alerts on its way: sending one would resolve it, though it may still fire. */
-  private synchronized List<Notification> first() {
-    List<Notification> batch = new ArrayList<>();
-    long nowMs = clock.millis();
-    long length = 0;
-    Iterator<Place> all = waiting.values().iterator();
-    while (all.hasNext() && batch.size() < ALERTS_PER_REQUEST && length < REQUEST_LENGTH) {
-      Notification each = all.next().newest;
-      if (each.validMs() <= nowMs) {
-        all.remove();
-        waitingBytes -= each.memoryBytes();
-        dropped.increment();
-      } else {
-        batch.add(each);
-        length += each.length();
-      }
-    }
-    return batch;
-  }
-
-  private synchronized void remove(List<Notification> batch) {
-    for (Notification each : batch) {
-      if (takeUnlessReplaced(each) != null) {
-        waitingBytes -= each.memoryBytes();
-      }
-    }
-  }
-
-  /** Lets the others go first, in case the failure is due to this batch. */
-  private synchronized void postpone(List<Notification> batch) {
-    for (Notification each : batch) {
-      Place place = takeUnlessReplaced(each);
-      if (place != null) {
-        waiting.put(place, place);
-      }
-    }
-  }
-
-  private synchronized @Nullable Place takeUnlessReplaced(Notification state) {
-    Place place = waiting.get(new Place(state));
-    return place != null && place.newest.equals(state) ? waiting.remove(place) : null;
-  }
-
-  /** Returns false if the batch must be sent again. */
-  private boolean send(List<Notification> batch) throws InterruptedException {
-    int size = batch.size();
+  /** Returns false if the Alertmanager itself fails, so that all tenants should wait. */
+  private boolean send(Batch batch) throws InterruptedException {
+    int size = batch.alerts().size();
     try {
-      Answer answer = client.post(json(batch));
+      Answer answer = client.post(json(batch.alerts()), batch.tenant());
       if (answer.status() / 100 == SUCCESS_CLASS) {
         sent.add(size);
         works = true;
+        queue.remove(batch);
         return true;
       }
-      errors.add(size);
-      works = false;
-      String reason = " alerts with status " + answer.status() + ": " + answer.text();
-      if (answer.status() == BAD_REQUEST) {
-        invalid.log("rejected some or all of " + size + reason);
-        return true;
-      }
-      failed.log("rejected " + size + reason);
+      return rejected(batch, answer);
     } catch (IOException | RuntimeException e) { // no failure may end the thread
       errors.add(size);
       works = false;
       failed.log("failed to receive " + size + " alerts; retrying: " + FailureText.of(e));
+      return false;
     }
-    return false;
+  }
+
+  /** A tenant's invalid alert or missing configuration must not page the operator. */
+  private boolean rejected(Batch batch, Answer answer) {
+    int size = batch.alerts().size();
+    boolean isInvalid = answer.status() == BAD_REQUEST;
+    boolean isClientError = answer.status() / 100 == CLIENT_ERROR_CLASS;
+    boolean hasTenant = !batch.tenant().isEmpty();
+    boolean isOfTenant = hasTenant && isClientError && answer.status() != UNAUTHORIZED;
+    String text =
+        (isInvalid ? "rejected some or all of " : "rejected ")
+            + (size + " alerts" + (hasTenant ? " of tenant " + batch.tenant() : ""))
+            + (" with status " + answer.status() + ": " + answer.text());
+    if (isOfTenant) {
+      refused.add(size);
+      ofTenant.log(text);
+    } else {
+      errors.add(size);
+      works = false;
+      (isInvalid ? invalid : failed).log(text);
+    }
+    if (isInvalid) {
+      queue.remove(batch);
+    } else if (isClientError) {
+      queue.postpone(batch, hasTenant ? TENANT_PAUSE : RETRY_PAUSE, isOfTenant);
+    }
+    return isClientError;
   }
 
   private static byte[] json(List<Notification> batch) {
@@ -235,44 +181,30 @@ public final class Alertmanager implements AutoCloseable {
     sink.counter(
         "prometheus_notifications_dropped_total",
         "Alerts dropped because the queue was full or sending took too long.",
-        dropped.sum());
+        queue.dropped());
+    if (refused.sum() > 0) {
+      sink.counter(
+          "raft_tsdb_alertmanager_tenant_alerts_refused_total",
+          "Alerts in attempts that the Alertmanager refused for their tenant.",
+          refused.sum());
+      sink.gauge(
+          "raft_tsdb_alertmanager_tenants_refused",
+          "Tenants whose alerts wait because the Alertmanager refuses them.",
+          queue.refusedTenants());
+    }
     sink.gauge(
         "prometheus_notifications_queue_length",
         "Alerts queued for the Alertmanager.",
         queueLength());
   }
 
-  synchronized int queueLength() {
-    return waiting.size();
+  int queueLength() {
+    return queue.length();
   }
 
   @Override
-  public synchronized void close() {
-    isClosed = true;
-    notifyAll();
+  public void close() {
     thread.interrupt();
-  }
-
-  /**
-   * An alert's place in the queue, equal for all its states. A map keeps its first key, so the
-   * labels themselves as a key would stay in memory beside those of the newest state.
-   */
-  private static final class Place {
-    private Notification newest;
-
-    Place(Notification newest) {
-      this.newest = newest;
-    }
-
-    @Override
-    public boolean equals(@Nullable Object other) {
-      return other instanceof Place place && Arrays.equals(newest.labels(), place.newest.labels());
-    }
-
-    @Override
-    public int hashCode() {
-      return Arrays.hashCode(newest.labels());
-    }
   }
 
   /** One kind of trouble, logged at most once per {@link #WARNING_PAUSE}. */

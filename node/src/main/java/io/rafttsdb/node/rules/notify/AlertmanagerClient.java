@@ -3,6 +3,7 @@ package io.rafttsdb.node.rules.notify;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.security.Authorities;
 import io.rafttsdb.node.text.TextInput;
 import java.io.IOException;
@@ -56,9 +57,10 @@ final class AlertmanagerClient {
     this.access = access;
   }
 
-  Answer post(byte[] json) throws IOException, InterruptedException {
+  /** {@code tenant} is empty for alerts without one. */
+  Answer post(byte[] json, String tenant) throws IOException, InterruptedException {
     // A socket has no timeout for writing, but interrupting a virtual thread closes its socket.
-    FutureTask<Answer> exchange = new FutureTask<>(() -> exchange(json));
+    FutureTask<Answer> exchange = new FutureTask<>(() -> exchange(json, tenant));
     Thread.ofVirtual().name("alertmanager-request").start(exchange);
     try {
       return exchange.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -74,8 +76,11 @@ final class AlertmanagerClient {
     }
   }
 
-  private Answer exchange(byte[] json) throws IOException {
+  private Answer exchange(byte[] json, String tenant) throws IOException {
     HttpURLConnection connection = open();
+    if (!tenant.isEmpty()) {
+      connection.setRequestProperty(TenantCheck.HEADER, tenant);
+    }
     try {
       try (OutputStream body = connection.getOutputStream()) {
         body.write(json);

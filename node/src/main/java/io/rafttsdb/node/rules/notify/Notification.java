@@ -19,6 +19,7 @@ final class Notification {
   /** This object, its arrays' headers, its key and its entry in a queue. */
   private static final int OVERHEAD_BYTES = 200;
 
+  private final String tenant;
   private final byte[] labels;
   private final byte[] fields;
   private final String url;
@@ -28,12 +29,19 @@ final class Notification {
   /**
    * Encodes the alert.
    *
+   * @param tenant empty if it has none
    * @param labels identify the alert to an Alertmanager
    * @param url the base of the link
    * @param validMs when a firing alert expires; it is not sent after that
    */
   Notification(
-      SortedMap<String, String> labels, Alert alert, String url, String expr, long validMs) {
+      String tenant,
+      SortedMap<String, String> labels,
+      Alert alert,
+      String url,
+      String expr,
+      long validMs) {
+    this.tenant = tenant;
     this.labels = Alert.object(labels).toLine().getBytes(UTF_8);
     this.fields =
         new JsonObject()
@@ -52,12 +60,16 @@ final class Notification {
     return labels;
   }
 
+  String tenant() {
+    return tenant;
+  }
+
   long validMs() {
     return validMs;
   }
 
   long memoryBytes() {
-    return (long) OVERHEAD_BYTES + labels.length + fields.length;
+    return (long) OVERHEAD_BYTES + tenant.length() + labels.length + fields.length;
   }
 
   /** About the length of its JSON. */

@@ -6,6 +6,7 @@ import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.Alert;
 import io.rafttsdb.node.settings.RuleSettings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.Labels;
 import java.net.URI;
 import java.time.InstantSource;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * Sends each alert to all Alertmanagers, which deduplicate notifications among themselves.
@@ -29,14 +31,20 @@ public final class Notifier implements MetricSource, AutoCloseable {
   private final InstantSource clock;
   private final String ownUrl;
   private final AlertmanagerAccess access;
+  private final Supplier<TenantSettings> tenants;
   private final Map<URI, Alertmanager> alertmanagers = new HashMap<>(); // guarded by this
   private boolean isClosed; // guarded by this
 
   /** {@code ownUrl} is this node's URL, used in links if the cluster has no external URL. */
-  public Notifier(InstantSource clock, String ownUrl, AlertmanagerAccess access) {
+  public Notifier(
+      InstantSource clock,
+      String ownUrl,
+      AlertmanagerAccess access,
+      Supplier<TenantSettings> tenants) {
     this.clock = clock;
     this.ownUrl = ownUrl;
     this.access = access;
+    this.tenants = tenants;
   }
 
   public void send(RuleGroup group, List<Alert> alerts, RuleSettings settings, long intervalMs) {
@@ -50,12 +58,14 @@ public final class Notifier implements MetricSource, AutoCloseable {
       expressions.put(ids.get(place), group.rules().get(place).expr());
     }
     String url = settings.externalUrl().isEmpty() ? ownUrl : settings.externalUrl();
+    TenantSettings tenancy = tenants.get();
     List<Notification> notifications = new ArrayList<>();
     for (Alert each : alerts) {
-      SortedMap<String, String> labels = labels(each, settings);
+      SortedMap<String, String> labels = labels(each, settings, tenancy);
       if (!labels.isEmpty()) { // else dropped by alert relabeling
         String expr = expressions.getOrDefault(each.rule(), "");
-        notifications.add(new Notification(labels, each, url, expr, validMs));
+        notifications.add(
+            new Notification(tenancy.tenantOf(labels), labels, each, url, expr, validMs));
       }
     }
     for (Alertmanager each : present(settings.alertmanagers())) {
@@ -63,15 +73,25 @@ public final class Notifier implements MetricSource, AutoCloseable {
     }
   }
 
-  /** The alert's labels after external labels and relabeling; empty if it is dropped. */
-  private static SortedMap<String, String> labels(Alert alert, RuleSettings settings) {
+  /**
+   * The alert's labels after external labels and relabeling; empty if it is dropped. Relabeling
+   * can't take an alert from its tenant, or one team's labels could route it to another.
+   */
+  static SortedMap<String, String> labels(
+      Alert alert, RuleSettings settings, TenantSettings tenancy) {
     NavigableMap<String, String> labels = new TreeMap<>(settings.externalLabels());
     labels.putAll(alert.labels());
     if (settings.alertRelabeling().isEmpty()) {
       return labels;
     }
     Labels changed = settings.alertRelabeling().apply(Alert.builder(labels).build());
-    return Alert.texts(changed == null ? Labels.EMPTY : changed);
+    SortedMap<String, String> sent =
+        new TreeMap<>(Alert.texts(changed == null ? Labels.EMPTY : changed));
+    String tenant = tenancy.tenantOf(alert.labels());
+    if (!sent.isEmpty() && !tenant.isEmpty()) {
+      sent.put(tenancy.label(), tenant);
+    }
+    return sent;
   }
 
   /** Reconciles the Alertmanagers with the settings; those that remain keep their queues. */

@@ -64,18 +64,18 @@ final class AlertmanagerClientTest {
     AlertmanagerClient client =
         new AlertmanagerClient(address, new AlertmanagerAccess(null, secret, authorities));
     try {
-      assertThatThrownBy(() -> client.post(NONE)).isInstanceOf(SSLException.class);
+      assertThatThrownBy(() -> client.post(NONE, "")).isInstanceOf(SSLException.class);
 
       Files.copy(authority.certificate(), authorities, StandardCopyOption.REPLACE_EXISTING);
-      assertThat(client.post(NONE).status()).isEqualTo(200);
+      assertThat(client.post(NONE, "").status()).isEqualTo(200);
       assertThat(shown).hasValue("Bearer first");
 
       Files.writeString(secret, "second");
-      assertThat(client.post(NONE).status()).isEqualTo(200);
+      assertThat(client.post(NONE, "").status()).isEqualTo(200);
       assertThat(shown).hasValue("Bearer second");
 
       Files.writeString(secret, "two\nlines");
-      assertThatThrownBy(() -> client.post(NONE))
+      assertThatThrownBy(() -> client.post(NONE, ""))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("expected one line with a password or token in " + secret);
     } finally {

@@ -8,7 +8,10 @@ import com.sun.net.httpserver.HttpServer;
 import io.rafttsdb.node.LoggedLines;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
+import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.rules.state.Alert;
+import io.rafttsdb.node.settings.RuleSettings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
@@ -16,8 +19,10 @@ import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -27,12 +32,15 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The queue in front of a stand-in for an Alertmanager. */
 @Integration
@@ -46,6 +54,7 @@ final class AlertmanagerTest {
   private final HttpServer server =
       HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
   private final Queue<String> bodies = new ConcurrentLinkedQueue<>();
+  private final Queue<String> headers = new ConcurrentLinkedQueue<>();
 
   AlertmanagerTest() throws IOException {}
 
@@ -58,6 +67,7 @@ final class AlertmanagerTest {
     server.createContext(
         "/",
         exchange -> {
+          headers.add(String.valueOf(exchange.getRequestHeaders().getFirst("X-Scope-OrgID")));
           int status =
               statusOf.applyAsInt(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
           byte[] text = ("invalid name\n\"a.b\"" + "x".repeat(5000)).getBytes(UTF_8);
@@ -76,13 +86,28 @@ final class AlertmanagerTest {
   }
 
   private static List<Notification> alerts(int from, int to, String text) {
+    return alerts("", from, to, text);
+  }
+
+  private static List<Notification> alerts(String tenant, int from, int to, String text) {
     return IntStream.range(from, to)
         .mapToObj(pod -> {
           SortedMap<String, String> labels = new TreeMap<>(Map.of("pod", pod + ""));
           Alert alert = Alert.pending("r", labels, new TreeMap<>(Map.of("a", text)), 1, 0);
-          return new Notification(labels, alert, "http://node", "up == 0", 1000);
+          return new Notification(tenant, labels, alert, "http://node", "up == 0", 1000);
         })
         .toList();
+  }
+
+  private static double metric(Alertmanager queue, String name) {
+    return new NodeMetrics(List.of(queue::collect))
+        .collect().stream()
+            .filter(family -> family.name().equals(name))
+            .findFirst()
+            .orElseThrow()
+            .points()
+            .getFirst()
+            .value();
   }
 
   private static void awaitEmpty(Alertmanager queue) {
@@ -173,6 +198,77 @@ final class AlertmanagerTest {
       Alertmanager queue, List<Notification> alerts) {
     queue.enqueue(alerts);
     return new WeakReference<>(alerts.getFirst().labels());
+  }
+
+  @Test
+  void tenantsTakeTurnsUnderTheirHeaders() {
+    try (Alertmanager queue = answering(HEAP_BYTES, _ -> 200)) {
+      List<Notification> all = new ArrayList<>(alerts("blog", 0, 600, "text"));
+      all.addAll(alerts("shop", 0, 1, "text"));
+      all.addAll(alerts("", 0, 1, "text"));
+      queue.enqueue(all);
+      awaitEmpty(queue);
+    }
+    assertThat(headers).containsExactly("blog", "shop", "null", "blog", "blog");
+  }
+
+  @Test
+  void aRefusedTenantPausesAlone() throws InterruptedException {
+    AlertQueue queue = new AlertQueue(InstantSource.fixed(Instant.EPOCH), 1 << 20);
+    queue.add(alerts("blog", 0, 1, "text"));
+    queue.postpone(queue.next(), Duration.ofDays(1), true);
+    queue.add(alerts("blog", 1, 2, "text"));
+    queue.add(alerts("shop", 0, 1, "text"));
+
+    assertThat(queue.next().tenant()).isEqualTo("shop");
+    assertThat(queue.next().tenant()).isEqualTo("shop");
+    assertThat(queue.refusedTenants()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"400, 0", "404, 0", "429, 0", "401, 1", "500, 1"})
+  void onlyAFailureThatIsNotTheTenantsCountsAsAnError(int status, double errors) {
+    try (Alertmanager queue = answering(HEAP_BYTES, body -> body.contains("bad") ? status : 200)) {
+      queue.enqueue(alerts("blog", 0, 1, "bad"));
+      queue.enqueue(alerts("shop", 0, 1, "good"));
+      await().until(() -> metric(queue, "prometheus_notifications_sent_total") == 1);
+      assertThat(metric(queue, "prometheus_notifications_errors_total")).isEqualTo(errors);
+      assertThat(queue.queueLength()).isEqualTo(status == 400 ? 0 : 1);
+    }
+  }
+
+  @Test
+  void aFullQueueDropsFromTheLargestTenant() throws InterruptedException {
+    AlertQueue queue = new AlertQueue(InstantSource.fixed(Instant.EPOCH), 1 << 17);
+    assertThat(queue.add(alerts("shop", 0, 10, "text"))).isZero();
+    int lost =
+        queue.add(alerts("blog", 0, 2000, "text")) + queue.add(alerts("shop", 10, 20, "text"));
+
+    assertThat(queue.next().alerts()).hasSize(20);
+    assertThat(queue.dropped()).isPositive().isEqualTo(lost).isEqualTo(2020 - queue.length());
+  }
+
+  @Test
+  void relabelingCannotChangeTheTenantOfAnAlert() {
+    TenantSettings tenancy = new TenantSettings("tenant", 0, Map.of(), 10, 1024, 10);
+    RuleSettings settings =
+        RuleSettings.DEFAULT.with(
+            Map.of(
+                RuleSettings.EXTERNAL_LABELS,
+                "tenant=platform",
+                RuleSettings.ALERT_RELABEL_CONFIGS,
+                "- {source_labels: [team], regex: (.+), target_label: tenant}"));
+    Function<Map<String, String>, String> tenantOf =
+        labels ->
+            tenancy.tenantOf(
+                Notifier.labels(
+                    Alert.pending("r", new TreeMap<>(labels), new TreeMap<>(), 1, 0),
+                    settings,
+                    tenancy));
+
+    assertThat(tenantOf.apply(Map.of("tenant", "blog", "team", "shop"))).isEqualTo("blog");
+    assertThat(tenantOf.apply(Map.of("team", "shop"))).isEqualTo("shop");
+    assertThat(tenantOf.apply(Map.of("pod", "p"))).isEqualTo("platform");
   }
 
   @Test
