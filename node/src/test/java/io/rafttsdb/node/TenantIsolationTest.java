@@ -356,6 +356,16 @@ final class TenantIsolationTest {
   }
 
   @Test
+  void theOverviewNamesASenderWithoutATenant() throws Exception {
+    Client operator = new Client(admin, "");
+    assertThat(new Client(admin, "named").post(TEXT, "forgotten 1\n")).startsWith("204");
+    assertThat(operator.post(TEXT, "forgotten 1\n")).startsWith("204");
+    assertThat(operator.get("/api/v1/cluster/overview"))
+        .contains("(agent-of-) have no tenant")
+        .doesNotContain("(agent-of-named) have no tenant");
+  }
+
+  @Test
   void longLabelsAreRefused() throws Exception {
     assertThat(new Client(admin, "l").post(TEXT, "m{a=\"" + "a".repeat(9000) + "\"} 1\n"))
         .startsWith("400")

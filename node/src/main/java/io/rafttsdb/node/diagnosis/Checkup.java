@@ -1,6 +1,7 @@
 package io.rafttsdb.node.diagnosis;
 
 import io.rafttsdb.node.diagnosis.Overview.Problem;
+import io.rafttsdb.node.http.Caller;
 import io.rafttsdb.node.http.RefusalReason;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import io.rafttsdb.node.placement.Replacement;
@@ -24,7 +25,7 @@ final class Checkup {
   private static final int SENDERS_MAX = 3;
   private static final double SLOW_SECONDS = 10;
   private static final long HEAVY_SAMPLES = 500_000_000;
-  private static final Duration RECENT = Duration.ofMinutes(5);
+  static final Duration RECENT = Duration.ofMinutes(5);
   private static final Duration HEALING_SHOWN = Duration.ofDays(1);
   private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(14);
   private static final String CUT_SERIES =
@@ -180,6 +181,47 @@ final class Checkup {
     for (SenderReport.Sender sender : warned) {
       for (SenderReport.Warning each : sender.recentWarnings()) {
         warn("In the writes of " + sender.caller() + ", " + each.text(), each.remedy(), "senders");
+      }
+    }
+  }
+
+  /** A sender that lacks its header gets no error, but its team sees nothing. */
+  void ofSendersWithoutTenant(List<Caller> callers) {
+    for (String caller :
+        callers.stream().map(Caller::toString).sorted().limit(SENDERS_MAX).toList()) {
+      warn(
+          "The writes of " + caller + " have no tenant",
+          "No team sees these series, unless they bring its label. Give the sender a tenant's user or the header X-Scope-OrgID; the operator's own senders can have a tenant too.",
+          "senders");
+    }
+  }
+
+  void ofMetadata() {
+    if (gauges.value("metadata_full") > 0) {
+      warn(
+          "The table of metadata is full, and the types and help texts of new metrics are not stored",
+          "Samples are not affected. If a tenant has left, `raft-tsdb tenants NAME --remove` frees its entries.",
+          "metrics");
+    }
+  }
+
+  /** None is critical: a team's typing error is no emergency of the cluster. */
+  void ofRules() {
+    if (gauges.points("rule_groups").stream()
+        .anyMatch(each -> each.value() > 0 && "err".equals(each.labels().get("health")))) {
+      warn(
+          "Rules fail, so they record nothing and raise no new alerts",
+          "`raft-tsdb rules list` shows which, and why.",
+          "rules");
+    }
+    for (MetricFamily.Point each : gauges.points("alertmanager_tenants_refused")) {
+      if (each.value() > 0) {
+        warn(
+            "The Alertmanager "
+                + each.labels().get("alertmanager")
+                + " refuses the alerts of some tenants",
+            "The nodes' logs say whose, and why. It may have no configuration for them.",
+            "rules");
       }
     }
   }

@@ -20,6 +20,7 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -218,6 +219,11 @@ public final class VitalsRecorder implements AutoCloseable {
             Replacements.in(table.current()).among(members).all().forEach(checkup::ofReplacement));
     checkup.ofSeries(recent);
     checkup.ofSenders(senders.report("", ""));
+    if (!settings.getOrDefault(TenantSettings.LABEL, "").isEmpty()) {
+      checkup.ofSendersWithoutTenant(senders.unrestricted(Checkup.RECENT));
+    }
+    checkup.ofMetadata();
+    checkup.ofRules();
     checkup.ofQueries(queries.report("", "", ""), recent);
     checkup.ofSafeguards();
     return new NodeVitals(

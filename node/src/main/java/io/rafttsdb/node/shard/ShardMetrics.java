@@ -149,6 +149,10 @@ public record ShardMetrics(
         "Metric families whose metadata is known.",
         stats.metadataCount());
     sink.gauge(PREFIX + "metadata_bytes", "Memory used by metric metadata.", stats.metadataBytes());
+    sink.gauge(
+        PREFIX + "metadata_full",
+        "Whether the table of metadata is full.",
+        stats.isMetadataFull() ? 1 : 0);
   }
 
   private static void limits(MetricSink sink, ShardReader storage, int pieces) {

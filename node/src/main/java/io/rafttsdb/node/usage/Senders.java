@@ -229,6 +229,16 @@ public final class Senders implements HttpServer.Listener, MetricSource {
         List.of());
   }
 
+  /** Those that have stored samples without a tenant or a user's label, and wrote within a time. */
+  public synchronized List<Caller> unrestricted(Duration within) {
+    long sinceMs = clock.millis() - within.toMillis();
+    return byLabel.getOrDefault("", Collections.emptySortedMap()).entrySet().stream()
+        .filter(each -> each.getValue().samples > 0 && each.getValue().rate.lastMs() > sinceMs)
+        .map(each -> each.getKey().caller)
+        .distinct()
+        .toList();
+  }
+
   private synchronized SenderReport.Sender describe(
       Key key, Counts counts, String label, long nowMs) {
     List<SenderReport.Refused> refusals = new ArrayList<>();

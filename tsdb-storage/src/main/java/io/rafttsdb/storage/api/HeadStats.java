@@ -26,7 +26,11 @@ public record HeadStats(
    * Size of exemplars and metadata, computed likewise. Exemplar bytes include the series' labels.
    */
   public record AttachmentStats(
-      int exemplarCount, long exemplarBytes, int metadataCount, long metadataBytes) {}
+      int exemplarCount,
+      long exemplarBytes,
+      int metadataCount,
+      long metadataBytes,
+      boolean isMetadataFull) {}
 
   /**
    * Series counts per label in the Head, including immutable heads in memory. Series may be removed

@@ -155,7 +155,8 @@ public final class HeadQuerier {
         exemplars.count(),
         exemplars.bytes(),
         metadata.size(state.clusterVersion()).entries(),
-        metadata.memoryBytes());
+        metadata.memoryBytes(),
+        metadata.isFull(state.clusterVersion()));
   }
 
   /** Starts of the block ranges in which the Head has out-of-order samples, ascending. */

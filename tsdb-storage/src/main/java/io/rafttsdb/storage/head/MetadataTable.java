@@ -314,6 +314,14 @@ final class MetadataTable {
     return isSharedAt(clusterVersion) ? shared : apart;
   }
 
+  /** Whether it would refuse a new entry of the largest size, from a new tenant. */
+  boolean isFull(int clusterVersion) {
+    Size size = size(clusterVersion);
+    return new Size(size.entries + 1, size.bytes + FAMILY_BYTES_MAX).exceeds(1)
+        || (isSharedAt(clusterVersion)
+            && (apart.entries >= USES_MAX || tenants.size() >= TENANTS_MAX));
+  }
+
   int uses() {
     return apart.entries;
   }

@@ -72,6 +72,7 @@ class MetadataTableTest {
     }
     MetadataTable full = MetadataTable.EMPTY.with(many, false, version).table();
     assertThat(full.size(version).entries()).isEqualTo(MetadataTable.FAMILIES_MAX);
+    assertThat(full.isFull(version)).isTrue();
 
     MetadataTable.Changed changed =
         full.with(List.of(metadata("new", "h"), metadata("m7", "other")), false, version);
@@ -90,6 +91,7 @@ class MetadataTableTest {
     }
     MetadataTable.Changed changed = MetadataTable.EMPTY.with(large, false, version);
     assertThat(changed.refused()).isPositive();
+    assertThat(changed.table().isFull(version)).isTrue();
     assertThat(changed.table().size(version).entries()).isEqualTo(2_000 - changed.refused());
     assertThat(changed.table().size(version).bytes())
         .isBetween(MetadataTable.BYTES_MAX - text.length() - 1_000, MetadataTable.BYTES_MAX);
@@ -119,6 +121,7 @@ class MetadataTableTest {
             true,
             version);
     assertThat(filled.refused()).isOne();
+    assertThat(filled.table().isFull(version)).isFalse();
 
     assertThat(filled.table().with(List.of(metadata(ofY + "new", "h")), true, version).refused())
         .isOne();
