@@ -15,6 +15,9 @@ public record KeyValue(String key, String value, long revision) {
 
   public static final int VALUE_LENGTH_MAX = 2 << 20;
 
+  /** Of all keys and values of a shard together. */
+  public static final int ALL_LENGTH_MAX = 32 << 20;
+
   /** The key of the cluster's placement table, in shard 0. */
   public static final String PLACEMENT_KEY = "placement";
 }

@@ -9,34 +9,28 @@ import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.model.Labels.Bytewise;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key-values of a shard. Each transaction copies the table, so it suits thousands of keys that
- * change a few times a second. The limits are part of the format, equal on every replica.
- * Immutable.
+ * The key-values of a shard. The limits are part of the format, equal on every replica. Immutable.
  *
  * @param revision that of the last transaction
  * @param length of all keys and values together, except the placement table. That counts towards no
  *     total, so that a store full of rules cannot keep a split from ending
  */
-record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long length) {
+record KeyValueTable(KeyValueTree values, long revision, long length) {
 
   static final int KEYS_MAX = 100_000;
   static final int KEY_LENGTH_MAX = KeyValue.KEY_LENGTH_MAX;
   static final int VALUE_LENGTH_MAX = KeyValue.VALUE_LENGTH_MAX;
 
   /** Limit for all keys and values together. All lengths are in Java chars. */
-  static final long LENGTH_MAX = 32 << 20;
+  static final long LENGTH_MAX = KeyValue.ALL_LENGTH_MAX;
 
   private static final int CHARACTER_BYTES_MAX = 3;
 
-  static final KeyValueTable EMPTY =
-      new KeyValueTable(new TreeMap<>(Bytewise.ORDER), KeyValue.ABSENT, 0);
+  static final KeyValueTable EMPTY = new KeyValueTable(KeyValueTree.EMPTY, KeyValue.ABSENT, 0);
 
   /** Returns the first key whose revision differs from its condition, or null. */
   @Nullable String firstConflictingKey(List<Condition> conditions) {
@@ -59,14 +53,15 @@ record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long 
    * @throws TableFull if a limit would be exceeded
    */
   KeyValueTable with(List<Change> changes) throws TableFull {
-    NavigableMap<String, KeyValue> changed = new TreeMap<>(values);
+    KeyValueTree changed = values;
     long sum = length;
     for (Change each : changes) {
       String value = each.value();
-      KeyValue before =
+      KeyValue before = changed.get(each.key());
+      changed =
           value == null
-              ? changed.remove(each.key())
-              : changed.put(each.key(), new KeyValue(each.key(), value, revision + 1));
+              ? changed.without(each.key())
+              : changed.with(new KeyValue(each.key(), value, revision + 1));
       sum -= before == null ? 0 : lengthOf(before.key(), before.value());
       if (value != null) {
         check("the key", each.key().length(), KEY_LENGTH_MAX);
@@ -91,27 +86,20 @@ record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long 
     return key.equals(KeyValue.PLACEMENT_KEY) ? 0 : (long) key.length() + value.length();
   }
 
-  private static int countOf(NavigableMap<String, KeyValue> values) {
-    return values.size() - (values.containsKey(KeyValue.PLACEMENT_KEY) ? 1 : 0);
+  private static int countOf(KeyValueTree values) {
+    return values.size() - (values.get(KeyValue.PLACEMENT_KEY) == null ? 0 : 1);
   }
 
   /** Returns the entries whose keys start with the prefix, sorted by key. */
   List<KeyValue> startingWith(String prefix) {
-    List<KeyValue> found = new ArrayList<>();
-    for (KeyValue each : values.tailMap(prefix, true).values()) { // a stream would count them all
-      if (!each.key().startsWith(prefix)) {
-        break;
-      }
-      found.add(each);
-    }
-    return found;
+    return values.startingWith(prefix);
   }
 
   /** Writes the format of docs/format/head-image.md. */
   void write(DiskOutput output) throws IOException {
     output.putUvarint(revision);
     output.putUvarint(values.size());
-    for (KeyValue each : values.values()) {
+    for (KeyValue each : startingWith("")) {
       output.putUvarint(each.revision());
       output.putSized(each.key().getBytes(UTF_8));
       output.putSized(each.value().getBytes(UTF_8));
@@ -120,18 +108,20 @@ record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long 
 
   static KeyValueTable read(FileScanner input) throws IOException {
     long last = input.uvarint();
-    NavigableMap<String, KeyValue> values = new TreeMap<>(Bytewise.ORDER);
+    KeyValueTree values = KeyValueTree.EMPTY;
     long sum = 0;
+    String lastKey = null;
     for (int left = input.length(KEYS_MAX + 1, "key-values"); left > 0; left--) {
       long revision = input.uvarint();
       String key = text(input, KEY_LENGTH_MAX);
       String value = text(input, VALUE_LENGTH_MAX);
-      boolean isNext = values.isEmpty() || Bytewise.ORDER.compare(values.lastKey(), key) < 0;
+      boolean isNext = lastKey == null || Bytewise.ORDER.compare(lastKey, key) < 0;
       sum += lengthOf(key, value);
       if (revision < 1 || revision > last || !isNext || sum > LENGTH_MAX) {
         throw input.corrupt("sorted keys within the size limits", key + " of revision " + revision);
       }
-      values.put(key, new KeyValue(key, value, revision));
+      values = values.with(new KeyValue(key, value, revision));
+      lastKey = key;
     }
     if (countOf(values) > KEYS_MAX) {
       throw input.corrupt("at most " + KEYS_MAX + " keys", "more");
