@@ -259,7 +259,10 @@ final class TenantIsolationTest {
         .contains("max_series_per_tenant");
     assertThat(askEveryRoute(y).get("GET /api/v1/metadata")).contains("\"help\":\"theirs\"");
     askEveryRoute(new Client(admin, "y"));
+    assertThat(y.post("/rules/owner", "{name: theirs, rules: [{alert: theirs, expr: theirs < 0}]}"))
+        .startsWith("202");
     assertThat(answersToX()).containsExactlyEntriesOf(before);
+    assertThat(y.get("/rules/owner")).as("after x has deleted its own").contains("theirs < 0");
 
     assertThat(
             y.post(
@@ -319,16 +322,51 @@ final class TenantIsolationTest {
   }
 
   @Test
-  void aTenantCannotChangeTheCommonRules() throws Exception {
-    for (Client client :
-        List.of(new Client(ofX, ""), new Client(gateway, "y"), new Client(admin, "y"))) {
-      assertThat(
-              client.post(
-                  "/prometheus/config/v1/rules/theirs",
-                  "{name: g, rules: [{record: r, expr: '1'}]}"))
-          .startsWith("403 tenants have no rules of their own");
+  void equalRulesGiveEachTenantItsOwnResultsTemplatesAndAlerts() throws Exception {
+    String group =
+        """
+        name: g
+        interval: 10s
+        rules:
+          - {record: "load:sum", expr: sum(load), labels: {tenant: x}}
+          - alert: High
+            expr: load:sum / count(load) > 0
+            labels: {tenant: x}
+            annotations: {all: '{{ range query "load" }}{{ .Labels.owner }};{{ end }}'}
+        """;
+    Map<String, Integer> values = Map.of("p", 7, "q", 9);
+    for (var each : values.entrySet()) {
+      Client client = new Client(admin, each.getKey());
+      String sample =
+          "load{owner=\"of-%s\"} %d %d\n"
+              .formatted(each.getKey(), each.getValue(), System.currentTimeMillis() - 40_000);
+      assertThat(client.post(TEXT, sample)).startsWith("204");
+      assertThat(client.post("/prometheus/config/v1/rules/team", group)).startsWith("202");
     }
-    assertThat(new Client(admin, "").get("/api/v1/rules")).contains("\"groups\":[]");
+
+    for (var each : values.entrySet()) {
+      Client client = new Client(admin, each.getKey());
+      String labels = "exported_tenant:x,tenant:" + each.getKey() + "}";
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .untilAsserted(() -> {
+            assertThat(client.get("/api/v1/alerts").replace("\"", ""))
+                .containsOnlyOnce("alertname")
+                .contains(labels, "all:of-" + each.getKey() + ";}");
+            assertThat(client.get("/api/v1/query?query=load:sum").replace("\"", ""))
+                .containsOnlyOnce("metric:")
+                .contains(labels, "," + each.getValue() + "]");
+            assertThat(client.get("/api/v1/query?query=ALERTS").replace("\"", ""))
+                .containsOnlyOnce("metric:")
+                .contains(labels);
+          });
+    }
+    for (Client other : List.of(new Client(ofX, ""), new Client(admin, ""))) {
+      assertThat(other.get("/api/v1/rules")).contains("\"groups\":[]");
+      assertThat(other.get("/api/v1/alerts")).contains("\"alerts\":[]");
+    }
+    assertThat(new Client(ofX, "").get("/api/v1/series?match[]=ALERTS&match[]=load:sum"))
+        .contains("\"data\":[]");
   }
 
   @Test

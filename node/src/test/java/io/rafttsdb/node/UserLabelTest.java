@@ -106,6 +106,7 @@ final class UserLabelTest {
           "/api/v1/parse_query",
           "/api/v1/features",
           "/api/v1/rules",
+          "/api/v1/rules/{names...}",
           "/api/v1/alerts",
           "/api/v1/alertmanagers",
           "/api/v1/notifications",
@@ -182,6 +183,7 @@ final class UserLabelTest {
           "/api/v1/cluster/snapshot",
           "/api/v1/cluster/snapshot/file",
           "/api/v1/cluster/status",
+          "/api/v1/cluster/tenant-rules/{names...}",
           "/api/v1/cluster/transaction");
 
   private static final String STORED =

@@ -15,6 +15,7 @@ import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.RuleNamespaces;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.settings.SettingsReport;
@@ -51,6 +52,7 @@ final class StateRestore {
 
   private static final String ALERTMANAGERS = "alertmanagers";
   private static final String BLOCK_RANGE = "block_range";
+  private static final String TENANT_RULES = "/api/v1/cluster/tenant-rules/";
   private static final int UNAVAILABLE = 503;
 
   /** Longer than an election, or than other shards take to adopt the settings. */
@@ -307,16 +309,34 @@ final class StateRestore {
 
   /** A namespace that the cluster has stays as it is: its owner may have deleted groups from it. */
   void restoreRules() throws IOException, InterruptedException {
-    if (state.rules().isEmpty()) {
-      return;
+    if (!state.rules().isEmpty()) {
+      restoreRules(state.rules(), ClusterRules.present(cluster), ClusterRules.PATH, "");
     }
-    Map<String, List<RuleGroup>> loaded = ClusterRules.present(cluster);
-    for (Map.Entry<String, String> each : state.rules().entrySet()) {
-      String what = "rules " + each.getKey();
+    for (var each : state.tenantRules().entrySet()) {
+      String tenant = each.getKey();
+      String whose = " of tenant " + tenant;
+      try {
+        String loaded = send(cluster.request("GET", ClusterRules.PATH).asTenant(tenant));
+        restoreRules(
+            each.getValue(),
+            RuleNamespaces.parse(loaded),
+            TENANT_RULES + ClusterOptions.escaped(tenant),
+            whose);
+      } catch (ClusterOptions.Refused e) {
+        omit("rules" + whose, "the node " + e.getMessage());
+      }
+    }
+  }
+
+  private void restoreRules(
+      Map<String, String> files, Map<String, List<RuleGroup>> loaded, String path, String whose)
+      throws IOException, InterruptedException {
+    for (Map.Entry<String, String> each : files.entrySet()) {
+      String what = "rules " + each.getKey() + whose;
       List<RuleGroup> own = loaded.get(each.getKey());
       if (own == null) {
         try {
-          Request put = cluster.request("PUT", ClusterRules.path(each.getKey()));
+          Request put = cluster.request("PUT", path + "/" + ClusterOptions.escaped(each.getKey()));
           send(put.body(BodyPublishers.ofString(each.getValue(), UTF_8)));
           cluster.say(what + ": added");
         } catch (ClusterOptions.Refused e) {

@@ -7,6 +7,7 @@ import io.rafttsdb.node.rules.file.Rule;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.Recorded.Result;
 import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
@@ -41,6 +42,7 @@ final class PastEvaluations {
   private final RuleGroup group;
   private final Rule rule;
   private final Slots slots;
+  private final String tenantLabel;
   private final int stepsMax;
   private final Map<Long, Map<Labels, Result>> results = new HashMap<>();
   private final Map<Long, String> failures = new HashMap<>();
@@ -65,7 +67,13 @@ final class PastEvaluations {
       @Nullable List<List<Object>> histograms) {}
 
   PastEvaluations(
-      ClusterOptions cluster, HttpClient client, RuleGroup group, Rule rule, Slots slots) {
+      ClusterOptions cluster,
+      HttpClient client,
+      RuleGroup group,
+      Rule rule,
+      Slots slots,
+      String tenantLabel) {
+    this.tenantLabel = tenantLabel;
     this.cluster = cluster;
     this.client = client;
     this.group = group;
@@ -120,6 +128,7 @@ final class PastEvaluations {
     byte[] answer =
         cluster
             .request("POST", "/api/v1/query_range")
+            .asTenant(cluster.tenant().orElse(null))
             .with("start", Instant.ofEpochMilli(fromMs))
             .with("end", Instant.ofEpochMilli(toMs))
             .with("step", slots.intervalMs + "ms")
@@ -135,7 +144,12 @@ final class PastEvaluations {
   private void add(Points series) throws IOException {
     Labels.Builder ofSeries = Labels.EMPTY.toBuilder();
     series.metric.forEach(ofSeries::set);
-    Labels labels = group.recorded(rule, ofSeries.build());
+    Labels recorded = group.recorded(rule, ofSeries.build());
+    Labels labels =
+        cluster
+            .tenant()
+            .map(name -> TenantSettings.withTenant(recorded, tenantLabel, name))
+            .orElse(recorded);
     for (List<Object> point : requireNonNullElse(series.values, List.<List<Object>>of())) {
       add(
           labels,

@@ -21,7 +21,12 @@ import java.util.stream.Stream;
 
 /** Collects what the rule at a place in its group would have recorded, stale markers included. */
 record RuleBackfill(
-    ClusterOptions cluster, HttpClient client, RuleGroup group, int place, Slots slots) {
+    ClusterOptions cluster,
+    HttpClient client,
+    RuleGroup group,
+    int place,
+    Slots slots,
+    String tenantLabel) {
 
   /** Returns false if any evaluation failed. */
   boolean collect(SampleBlocks samples, Progress progress)
@@ -88,7 +93,7 @@ record RuleBackfill(
   }
 
   private PastEvaluations evaluations(Rule rule) {
-    return new PastEvaluations(cluster, client, group, rule, slots);
+    return new PastEvaluations(cluster, client, group, rule, slots, tenantLabel);
   }
 
   private Stream<Rule> recording(int from, int to) {

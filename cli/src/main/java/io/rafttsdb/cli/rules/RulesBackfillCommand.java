@@ -17,12 +17,14 @@ import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.RuleNamespaces;
 import io.rafttsdb.node.rules.state.SlotPlan;
 import io.rafttsdb.node.settings.RuleSettings;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -43,7 +45,7 @@ import picocli.CommandLine.Parameters;
       "0:everything was imported",
       "5:not everything was imported; the output says why"
     })
-final class RulesBackfillCommand implements Callable<Integer> {
+final class RulesBackfillCommand implements Callable<Integer>, ClusterOptions.SelectsTenant {
 
   @Parameters(
       index = "0",
@@ -82,7 +84,9 @@ final class RulesBackfillCommand implements Callable<Integer> {
     if (start.time().isAfter(requireNonNullElse(end, clock.instant()))) {
       throw cluster.usage("--start: expected a time before the end, got " + start.time());
     }
-    List<RuleGroup> groups = RuleNamespaces.parse(cluster.get(ClusterRules.PATH)).get(namespace);
+    String rules =
+        cluster.request("GET", ClusterRules.PATH).asTenant(cluster.tenant().orElse(null)).text();
+    List<RuleGroup> groups = RuleNamespaces.parse(rules).get(namespace);
     RuleGroup group =
         groups == null
             ? null
@@ -92,7 +96,9 @@ final class RulesBackfillCommand implements Callable<Integer> {
           "has no group " + name + " in namespace " + namespace + ": see raft-tsdb rules list");
     }
     boolean isAll = true;
-    Slots slots = slots(group);
+    Map<String, String> settings = cluster.settings();
+    Slots slots = slots(group, RuleSettings.DEFAULT.with(settings));
+    String tenantLabel = settings.getOrDefault(TenantSettings.LABEL, "");
     try (HttpClient client = cluster.client()) {
       for (int place = 0;
           place < group.rules().size();
@@ -100,7 +106,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
         Rule rule = group.rules().get(place);
         if (!rule.isAlert()) {
           cluster.say(rule.name());
-          isAll &= backfill(new RuleBackfill(cluster, client, group, place, slots));
+          isAll &= backfill(new RuleBackfill(cluster, client, group, place, slots, tenantLabel));
         }
       }
     }
@@ -108,9 +114,10 @@ final class RulesBackfillCommand implements Callable<Integer> {
   }
 
   /** The same times as those at which the cluster evaluates the group. */
-  private Slots slots(RuleGroup group) throws IOException, InterruptedException {
-    RuleSettings settings = RuleSettings.DEFAULT.with(cluster.settings());
-    RuleGroup.SampleTimes times = SlotPlan.sampleTimes(group, namespace, settings, clock.millis());
+  private Slots slots(RuleGroup group, RuleSettings settings) {
+    RuleGroup.SampleTimes times =
+        SlotPlan.sampleTimes(
+            group, cluster.tenant().orElse(""), namespace, settings, clock.millis());
     long lastMs = end == null ? times.newestMs() : Math.min(times.newestMs(), end.toEpochMilli());
     long steps = (times.newestMs() - start.time().toEpochMilli()) / times.intervalMs();
     return new Slots(

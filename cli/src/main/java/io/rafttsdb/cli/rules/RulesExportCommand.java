@@ -98,6 +98,9 @@ final class RulesExportCommand implements Callable<Integer>, ClusterOptions.Acts
     if (state == null) {
       throw cluster.usage("--from: " + from + " is from an earlier release, which saved no rules");
     }
-    return state.rules();
+    return cluster
+        .tenant()
+        .map(name -> state.tenantRules().getOrDefault(name, new TreeMap<>()))
+        .orElse(state.rules());
   }
 }

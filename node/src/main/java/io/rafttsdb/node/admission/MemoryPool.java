@@ -103,8 +103,11 @@ public final class MemoryPool {
    * which shrinks meanwhile as the Heads grow. Throws {@link MemoryRefused} on timeout.
    */
   public Share take(long wantedBytes, Duration wait) throws InterruptedException {
-    long smallBytes = Math.clamp(bytesMax.getAsLong() / SMALL_SHARE, STEP_BYTES, SMALL_BYTES);
-    return take(wantedBytes, smallBytes, false, wait);
+    return take(wantedBytes, usualSmallBytes(), false, wait);
+  }
+
+  private long usualSmallBytes() {
+    return Math.clamp(bytesMax.getAsLong() / SMALL_SHARE, STEP_BYTES, SMALL_BYTES);
   }
 
   /**
@@ -112,13 +115,29 @@ public final class MemoryPool {
    * tenant's queue holds up nobody else.
    */
   public Share takeFor(String tenant, long wantedBytes, Duration wait) throws InterruptedException {
-    if (tenant.isEmpty()) {
-      return take(wantedBytes, wait);
-    }
+    return tenant.isEmpty()
+        ? take(wantedBytes, wait)
+        : takeWithin(tenant, wantedBytes, false, wait);
+  }
+
+  /**
+   * As {@link #takeUrgent}, within a tenant's part unless the name is empty. A tenant's share
+   * counts as large from the usual size on, so that the operator's rules keep what large shares
+   * leave.
+   */
+  public Share takeUrgentFor(String tenant, long wantedBytes, Duration wait)
+      throws InterruptedException {
+    return tenant.isEmpty()
+        ? takeUrgent(wantedBytes, wait)
+        : takeWithin(tenant, wantedBytes, true, wait);
+  }
+
+  private Share takeWithin(String tenant, long wantedBytes, boolean isUrgent, Duration wait)
+      throws InterruptedException {
     Deadline deadline = Deadline.after(wait);
-    TenantShare own = takeOfTenant(tenant, wantedBytes, wait);
+    TenantShare own = takeOfTenant(tenant, wantedBytes, isUrgent, wait);
     try {
-      Share share = take(own.share.bytes(), deadline.left());
+      Share share = take(own.share.bytes(), usualSmallBytes(), isUrgent, deadline.left());
       share.ofTenant = own;
       return share;
     } catch (InterruptedException | RuntimeException e) {
@@ -134,11 +153,13 @@ public final class MemoryPool {
     }
   }
 
-  private TenantShare takeOfTenant(String tenant, long bytes, Duration wait)
+  private TenantShare takeOfTenant(String tenant, long bytes, boolean isUrgent, Duration wait)
       throws InterruptedException {
     PerTenant<MemoryPool>.Lease lease = tenants.lease(tenant);
     try {
-      return new TenantShare(lease, lease.limiter().take(bytes, wait));
+      MemoryPool part = lease.limiter();
+      return new TenantShare(
+          lease, isUrgent ? part.takeUrgent(bytes, wait) : part.take(bytes, wait));
     } catch (InterruptedException | RuntimeException e) {
       lease.close();
       throw e;
@@ -286,7 +307,7 @@ public final class MemoryPool {
      * use the share.
      */
     public void assignTo(String tenant) throws InterruptedException {
-      TenantShare own = takeOfTenant(tenant, bytes(), Duration.ZERO);
+      TenantShare own = takeOfTenant(tenant, bytes(), isUrgent, Duration.ZERO);
       ofTenant = own;
       own.share.add(usedBytes());
     }

@@ -225,7 +225,7 @@ public record BackupDescription(
   }
 
   private long version() {
-    if (state != null && state.hasSharedMetadata()) {
+    if (state != null && (state.hasSharedMetadata() || !state.tenantRules().isEmpty())) {
       return TENANT_RULES_VERSION;
     }
     if (state != null && !state.tenantLabel().isEmpty()) {

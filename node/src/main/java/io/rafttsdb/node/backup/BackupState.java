@@ -29,20 +29,34 @@ import java.util.stream.Stream;
  *
  * @param settings by name, as {@code raft-tsdb settings} shows them, but external labels, promoted
  *     attributes and relabeling rules in their stored form, which says how they are read
- * @param rules a Prometheus rule file for each namespace
+ * @param rules a Prometheus rule file for each of the operator's namespaces
+ * @param tenantRules the same for each tenant that has rules
  */
 public record BackupState(
-    Map<String, String> settings, SortedMap<String, String> rules, List<SharedMetadata> metadata) {
+    Map<String, String> settings,
+    SortedMap<String, String> rules,
+    SortedMap<String, SortedMap<String, String>> tenantRules,
+    List<SharedMetadata> metadata) {
 
   public static final BackupState NONE = new BackupState(Map.of(), new TreeMap<>(), List.of());
 
   static final String SETTINGS = "settings";
+  private static final String TENANT_RULES = "tenantRules";
   private static final String TENANTS = "tenants";
 
   public BackupState {
     settings = Collections.unmodifiableMap(new LinkedHashMap<>(settings));
     rules = Collections.unmodifiableSortedMap(new TreeMap<>(rules));
+    tenantRules = Collections.unmodifiableSortedMap(new TreeMap<>(tenantRules));
     metadata = List.copyOf(metadata);
+  }
+
+  /** Without rules of tenants. */
+  public BackupState(
+      Map<String, String> settings,
+      SortedMap<String, String> rules,
+      List<SharedMetadata> metadata) {
+    this(settings, rules, new TreeMap<>(), metadata);
   }
 
   /** The first shard holds all of this for the whole cluster. */
@@ -67,7 +81,10 @@ public record BackupState(
     texts.put(RuleSettings.ALERT_RELABEL_CONFIGS, ofRules.alertRelabeling().text());
     texts.put(RuleSettings.EXTERNAL_LABELS, ofRules.storedLabels());
     return new BackupState(
-        texts, RuleNamespaces.storedFiles(firstShard::keyValues), firstShard.metadata());
+        texts,
+        RuleNamespaces.storedFiles(firstShard::keyValues),
+        RuleNamespaces.storedFilesOfTenants(firstShard::keyValues),
+        firstShard.metadata());
   }
 
   /** Empty if the cluster had no tenants. */
@@ -85,6 +102,11 @@ public record BackupState(
         .with(SETTINGS, settings)
         .with("rules", rules)
         .with("metadata", metadata, BackupState::json);
+    if (!tenantRules.isEmpty()) {
+      JsonObject byTenant = new JsonObject();
+      tenantRules.forEach(byTenant::with);
+      description.with(TENANT_RULES, byTenant);
+    }
   }
 
   /** If so, an earlier release would restore the tenants' metadata as nobody's. */
@@ -104,9 +126,17 @@ public record BackupState(
   }
 
   static BackupState from(JsonObject description) throws IOException {
+    SortedMap<String, SortedMap<String, String>> tenantRules = new TreeMap<>();
+    if (description.has(TENANT_RULES)) {
+      JsonObject byTenant = description.object(TENANT_RULES);
+      for (String tenant : byTenant.names()) {
+        tenantRules.put(tenant, new TreeMap<>(byTenant.object(tenant).texts()));
+      }
+    }
     return new BackupState(
         description.object(SETTINGS).texts(),
         new TreeMap<>(description.object("rules").texts()),
+        tenantRules,
         description.list("metadata", BackupState::family));
   }
 

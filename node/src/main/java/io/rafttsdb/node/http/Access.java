@@ -26,6 +26,8 @@ public enum Access {
   /** Readers without a label. */
   READ,
 
+  /** Users who may change rules, also those with a label, which the handler must enforce. */
+  WRITE_OWN,
   /** Users without a label who may change rules. */
   WRITE,
 
@@ -43,11 +45,11 @@ public enum Access {
 
   /** Whether it takes more than the rights to read and to send samples. */
   boolean isAdministrative() {
-    return compareTo(WRITE) >= 0;
+    return compareTo(WRITE_OWN) >= 0;
   }
 
   /** Whether a client that is restricted to some series may call it. */
   public boolean allowsLabel() {
-    return compareTo(READ_OWN) <= 0 || this == ADMIN_OWN;
+    return compareTo(READ_OWN) <= 0 || this == WRITE_OWN || this == ADMIN_OWN;
   }
 }

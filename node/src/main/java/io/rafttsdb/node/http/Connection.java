@@ -172,8 +172,9 @@ final class Connection {
   @Nullable Refusal admit(HttpRequest request, RequestTask task) {
     recognize(request);
     // A reader may open /query in a browser, although InfluxDB's route there is for writers.
+    String asked = opensSignpost(request) ? "/" : path(request);
     Access needed =
-        server.router.access(request.method().name(), opensSignpost(request) ? "/" : path(request));
+        server.node.tenants().narrowed(server.router.access(request.method().name(), asked), asked);
     task.needs(needed);
     if (hasLostTrust()) {
       endAfterAnswer();
@@ -194,7 +195,7 @@ final class Connection {
       // A forwarding node relays this status, and its client did nothing wrong.
       return request.headers().contains(PeerFilter.TO)
           ? new Refusal(503, refusal.reason())
-          : server.node.tenants().explained(refusal, path(request));
+          : refusal;
     }
     if (server.node.otherSites().refuses(request, needed, server.security != null)) {
       return OtherSites.REFUSAL;

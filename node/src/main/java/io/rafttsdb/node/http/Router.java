@@ -170,7 +170,7 @@ public final class Router {
       return strictest.compareTo(Access.ADMIN_OWN) < 0 ? Access.ADMIN : strictest;
     }
     if (isOfRules(path)) {
-      return asked.equals("GET") ? Access.READ : Access.WRITE;
+      return asked.equals("GET") ? Access.READ_OWN : Access.WRITE_OWN;
     }
     return path.startsWith("/-/") ? Access.ANYONE : strictest;
   }

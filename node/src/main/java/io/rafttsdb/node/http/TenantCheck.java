@@ -129,13 +129,16 @@ public final class TenantCheck {
     return tenants.isEmpty() || tenants.contains(ANY) || tenants.contains(tenant);
   }
 
-  /** Following the usual advice of a 403 would let a team replace the rules of all. */
-  Refusal explained(Refusal refusal, String path) {
-    return refusal.status() == 403 && Router.isOfRules(path) && hasTenants()
-        ? new Refusal(
-            403,
-            "tenants have no rules of their own, and the common rules are the operator's (docs/tenants.md); nothing was read or changed. Only a user without a label or tenant, and with the role read or write, may call this path")
-        : refusal;
+  /**
+   * In a cluster without tenants all rules are the operator's, and closed to users with a label.
+   */
+  Access narrowed(Access needed, String path) {
+    if (!Router.isOfRules(path) || !"".equals(source.label())) {
+      return needed;
+    }
+    return needed == Access.READ_OWN
+        ? Access.READ
+        : needed == Access.WRITE_OWN ? Access.WRITE : needed;
   }
 
   private boolean hasTenants() {
@@ -152,7 +155,7 @@ public final class TenantCheck {
     if (needed == Access.ANYONE || !request.predatesTenants()) {
       return null;
     }
-    if ((needed == Access.ADMIN_OWN || needed == Access.WRITE)
+    if ((needed == Access.ADMIN_OWN || needed == Access.WRITE_OWN || needed == Access.WRITE)
         && request.header(HEADER) != null
         && !source.confirm()) {
       return HttpReply.unavailable(

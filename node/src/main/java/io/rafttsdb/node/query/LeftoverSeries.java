@@ -64,7 +64,7 @@ public record LeftoverSeries(ReadEndpoints endpoints, Supplier<@Nullable Setting
 
     Reads reads = endpoints.reads();
     Deadline deadline = Deadline.after(TIME_LIMIT);
-    ShardedStorage storage = reads.view(Demand.OF_RULE, TIME_LIMIT).storage();
+    ShardedStorage storage = reads.view(Demand.ofRule(null), TIME_LIMIT).storage();
     try (PooledBudget budget =
         new PooledBudget(reads.memory().takeUrgent(FIRST_BYTES, deadline.left()), deadline)) {
       Search search = new Search(rules, beforeMs, budget, new ArrayList<>());

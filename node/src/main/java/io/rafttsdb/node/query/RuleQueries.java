@@ -2,6 +2,7 @@ package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.PerTenant;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.HttpReply;
@@ -13,6 +14,7 @@ import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.storage.api.QueryFailure.ReadCanceled;
+import io.rafttsdb.storage.api.TenantLimit;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -93,24 +95,29 @@ public final class RuleQueries {
    * @param stateBytes the memory for the group's stored state. It is waited for and never refused
    *     as too large: the store limits it, and without it no firing alert could be sent again.
    */
-  public <T> T evaluate(Duration interval, LongSupplier stateBytes, Work<T> work)
+  public <T> T evaluate(RuleOwner owner, Duration interval, LongSupplier stateBytes, Work<T> work)
       throws ApiError, InterruptedException {
     Duration timeouts = limits.timeout().multipliedBy(TIMEOUTS_PER_GROUP);
     Duration timeout = interval.compareTo(timeouts) > 0 ? interval : timeouts;
-    ShardedStorage storage = storage(timeout);
+    ShardedStorage storage = storage(owner, timeout);
     return reads
-        .permits(Reads.Kind.RULE_GROUP)
+        .permits(owner.isTenant() ? Reads.Kind.TENANT_RULE_GROUP : Reads.Kind.RULE_GROUP)
         .call(
+            owner.tenant(),
             limits.timeout(),
             () -> {
               // At most half, so that the rules can still run, and resolve those alerts.
-              long bytes =
-                  Math.min(stateBytes.getAsLong(), reads.memory().numbers().bytesMax() / 2);
-              try (PooledBudget budget = groupBudget(QUERY_BYTES + bytes, timeout)) {
+              long bytes = Math.min(stateBytes.getAsLong(), memoryBytesMax(owner) / 2);
+              try (PooledBudget budget =
+                  groupBudget(owner.tenant(), QUERY_BYTES + bytes, timeout)) {
                 budget.charge(Math.min(bytes, budget.memory().bytes()));
-                return work.with(new View(storage, budget));
+                return work.with(new View(owner, storage, budget));
               }
             });
+  }
+
+  private long memoryBytesMax(RuleOwner owner) {
+    return reads.memory().numbers().bytesMax() / (owner.isTenant() ? PerTenant.SHARE : 1);
   }
 
   /** Whether this node's latest attempts at rules have failed to reach some shard. */
@@ -120,12 +127,13 @@ public final class RuleQueries {
   }
 
   /** The group's own time begins only when it has its permit and its memory. */
-  private ShardedStorage storage(Duration groupTimeout) throws ApiError, InterruptedException {
+  private ShardedStorage storage(RuleOwner owner, Duration groupTimeout)
+      throws ApiError, InterruptedException {
     Duration timeout = groupTimeout.plus(Permits.WAIT_MAX).plus(MEMORY_WAIT);
     Deadline fresh = Deadline.after(VIEW_WAIT_MAX);
     stall.compareAndSet(null, Deadline.after(STALL_TIME));
     try {
-      ShardedStorage storage = reads.view(Demand.OF_RULE, timeout).storage();
+      ShardedStorage storage = reads.view(Demand.ofRule(owner.label()), timeout).storage();
       // Shard 0 has the groups' slots and alerts. And if rules that select nothing went on while a
       // shard is down, the watchdog alert would hide that all the others fail.
       storage.awaitAll();
@@ -170,25 +178,28 @@ public final class RuleQueries {
   }
 
   /** A budget for a change of rules. It waits until so much memory is free. */
-  public PooledBudget budget(long expectedBytes) throws ApiError, InterruptedException {
+  public PooledBudget budget(String tenant, long expectedBytes)
+      throws ApiError, InterruptedException {
     try {
       return new PooledBudget(
-          reads.memory().take(expectedBytes, MEMORY_WAIT), Deadline.after(limits.timeout()));
+          reads.memory().takeFor(tenant, expectedBytes, MEMORY_WAIT),
+          Deadline.after(limits.timeout()));
     } catch (MemoryRefused e) {
       throw ApiError.of(e);
     }
   }
 
   /** A budget that does not queue behind dashboards. It waits until so much memory is free. */
-  public PooledBudget urgentBudget(long bytes) throws ApiError, InterruptedException {
-    return groupBudget(bytes, limits.timeout());
+  public PooledBudget urgentBudget(String tenant, long bytes)
+      throws ApiError, InterruptedException {
+    return groupBudget(tenant, bytes, limits.timeout());
   }
 
-  private PooledBudget groupBudget(long bytes, Duration timeout)
+  private PooledBudget groupBudget(String tenant, long bytes, Duration timeout)
       throws ApiError, InterruptedException {
     try {
       return new PooledBudget(
-          reads.memory().takeUrgent(bytes, MEMORY_WAIT), Deadline.after(timeout));
+          reads.memory().takeUrgentFor(tenant, bytes, MEMORY_WAIT), Deadline.after(timeout));
     } catch (MemoryRefused e) {
       throw ApiError.of(e);
     }
@@ -196,12 +207,14 @@ public final class RuleQueries {
 
   /** The storage and the budget for one evaluation of a group. Not thread-safe. */
   public final class View {
+    private final RuleOwner owner;
     private final ShardedStorage storage;
     private final PooledBudget group;
     private final RequestBudget budget = new RuleBudget();
     private Deadline ofRule;
 
-    private View(ShardedStorage storage, PooledBudget group) {
+    private View(RuleOwner owner, ShardedStorage storage, PooledBudget group) {
+      this.owner = owner;
       this.storage = storage;
       this.group = group;
       this.ofRule = group.deadline();
@@ -212,14 +225,18 @@ public final class RuleQueries {
       return budget;
     }
 
-    /** The most memory that the node has for all reads. */
+    public RuleOwner owner() {
+      return owner;
+    }
+
+    /** The most memory that the node has for all reads of the owner. */
     public long memoryBytesMax() {
-      return reads.memory().numbers().bytesMax();
+      return RuleQueries.this.memoryBytesMax(owner);
     }
 
     /** A view with the same budget that includes all writes acknowledged until now. */
     public View renewed() throws ApiError, InterruptedException {
-      return new View(storage(group.deadline().left()), group);
+      return new View(owner, storage(owner, group.deadline().left()), group);
     }
 
     private final class RuleBudget implements RequestBudget {
@@ -261,6 +278,11 @@ public final class RuleQueries {
       group.memory().keepUsed();
     }
 
+    private long samplesMax() {
+      long own = owner.settings().querySamplesMaxOf(owner.tenant());
+      return own == 0 ? limits.samplesMax() : Math.min(own, limits.samplesMax());
+    }
+
     /** What a failure of a query or of the budget means for a rule. */
     public ApiError error(RuntimeException failure) {
       ApiError error = ApiError.of(failure);
@@ -269,9 +291,14 @@ public final class RuleQueries {
         return new ApiError(
             error.type(),
             error.getMessage()
-                + ": --query.max-samples is "
-                + limits.samplesMax()
-                + "; raise it, or select fewer series or a shorter range");
+                + (samplesMax() < limits.samplesMax()
+                    ? ": "
+                        + TenantLimit.QUERY_SAMPLES.setting()
+                        + " is "
+                        + samplesMax()
+                        + "; select"
+                    : ": --query.max-samples is " + samplesMax() + "; raise it, or select")
+                + " fewer series or a shorter range");
       }
       if (error.type() != ApiError.Type.TIMEOUT) {
         return error;
@@ -301,9 +328,12 @@ public final class RuleQueries {
         UnaryOperator<SeriesSource> additions,
         RequestBudget holder)
         throws ApiError {
-      QueryLimits within = limits.withLookback(lookback).withSubqueryStep(subqueryStep.get());
+      QueryLimits within =
+          new QueryLimits(samplesMax(), limits.timeout(), lookback, subqueryStep.get());
       Function<SeriesSource, QueryResult> evaluation =
-          source -> engine.instant(engine.parse(text, budget), timeMs, source, within, budget);
+          source ->
+              engine.instant(
+                  owner.adapt(engine.parse(text, budget), budget), timeMs, source, within, budget);
       return read(
           series -> {
             Optional<QueryResult> pushed =

@@ -141,7 +141,14 @@ public record ServerStatusEndpoints(
   private static HttpReply buildInfo(HttpRequest request) {
     // Grafana believes this, and then reads a group and offers to edit it.
     boolean editsRules =
-        request.client().pass().rights().containsAll(Set.of(Access.READ, Access.WRITE));
+        request
+            .client()
+            .pass()
+            .rights()
+            .containsAll(
+                request.tenant().isEmpty()
+                    ? Set.of(Access.READ, Access.WRITE)
+                    : Set.of(Access.READ_OWN, Access.WRITE_OWN));
     String own = ServerStatusEndpoints.class.getPackage().getImplementationVersion();
     return PrometheusApi.success(json -> {
       json.open().field("version", PROMETHEUS_VERSION);

@@ -19,7 +19,9 @@ public record Demand(
     @Nullable UserLabel label,
     boolean isOfRule) {
 
-  public static final Demand OF_RULE = new Demand(Consistency.LINEARIZABLE, null, "", null, true);
+  public static Demand ofRule(@Nullable UserLabel label) {
+    return new Demand(Consistency.LINEARIZABLE, null, "", label, true);
+  }
 
   /** Of a client. */
   public Demand(

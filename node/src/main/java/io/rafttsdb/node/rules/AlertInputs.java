@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -23,16 +24,26 @@ final class AlertInputs {
   private static final Pattern ANY_METRIC =
       Pattern.compile("__name__|(^|[^a-zA-Z0-9_:\\s]|(?i:\\b(and|or|unless|bool)))\\s{0,99}\\{");
 
-  private List<Long> revisions = List.of(); // guarded by this
-  private Set<String> metrics = Set.of(); // guarded by this
+  private record Known(List<StoredGroup> groups, Set<String> metrics) {}
 
-  synchronized Set<String> of(List<StoredGroup> groups) {
-    List<Long> present = groups.stream().map(StoredGroup::revision).toList();
-    if (!present.equals(revisions)) {
-      metrics = find(groups.stream().flatMap(each -> each.group().rules().stream()).toList());
-      revisions = present;
+  private final Map<String, Known> byTenant = new ConcurrentHashMap<>();
+
+  /** {@code groups} are all of the tenant's. */
+  Set<String> of(String tenant, List<StoredGroup> groups) {
+    Known known = byTenant.get(tenant);
+    if (known == null || !known.groups.equals(groups)) {
+      known =
+          new Known(
+              groups,
+              find(groups.stream().flatMap(each -> each.group().rules().stream()).toList()));
+      byTenant.put(tenant, known);
     }
-    return metrics;
+    return known.metrics;
+  }
+
+  /** Forgets all other tenants. */
+  void retain(Set<String> tenants) {
+    byTenant.keySet().retainAll(tenants);
   }
 
   static Set<String> find(List<Rule> rules) {

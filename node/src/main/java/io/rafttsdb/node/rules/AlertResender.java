@@ -37,10 +37,11 @@ final class AlertResender {
     this.notifier = notifier;
   }
 
-  boolean isDue(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
+  /** Those of these groups whose alerts are to be sent again. */
+  List<StoredGroup> due(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
     long nowNanos = System.nanoTime();
     resentNanos.values().removeIf(nanos -> (nowNanos - nanos) / 1_000_000 >= Alert.RESEND_MS);
-    return groups.stream().anyMatch(group -> isDue(group, slots.get(group.key())));
+    return groups.stream().filter(group -> isDue(group, slots.get(group.key()))).toList();
   }
 
   private boolean isDue(StoredGroup group, @Nullable Slot last) {
@@ -53,16 +54,16 @@ final class AlertResender {
         && context.state().alerts(group.key()).length() > 0;
   }
 
-  void resend() throws ApiError, InterruptedException {
+  void resend(List<StoredGroup> groups) throws ApiError, InterruptedException {
     try {
       context.state().confirm();
     } catch (StoreUnavailable e) {
       throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
     }
     ApiError failure = null;
-    for (StoredGroup group : context.store().applied()) {
+    for (StoredGroup group : groups) {
       try {
-        if (isDue(group, context.state().slot(group.key()))) {
+        if (context.store().has(group) && isDue(group, context.state().slot(group.key()))) {
           resend(group);
         }
       } catch (ApiError e) { // the others may need less memory
@@ -76,13 +77,13 @@ final class AlertResender {
 
   private void resend(StoredGroup group) throws ApiError, InterruptedException {
     StoredAlerts stored = context.state().alerts(group.key());
-    try (PooledBudget _ = context.queries().urgentBudget(stored.parsedBytes())) {
+    try (PooledBudget _ = context.queries().urgentBudget(group.tenant(), stored.parsedBytes())) {
       List<Alert> firing =
           stored.parse().stream().filter(each -> each.state() == Alert.State.FIRING).toList();
       // If the group has gone on meanwhile, these might overtake its resolutions.
       if (stored.equals(context.state().alerts(group.key()))) {
         RuleSettings settings = context.store().settings();
-        notifier.send(group.group(), firing, settings, group.plan(settings).intervalMs());
+        notifier.send(group, firing, settings, group.plan(settings).intervalMs());
         resentNanos.put(group.key(), System.nanoTime());
       }
     }

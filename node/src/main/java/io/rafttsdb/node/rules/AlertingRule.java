@@ -3,6 +3,7 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.RequestTimedOut;
 import io.rafttsdb.node.admission.ScopedBudget;
+import io.rafttsdb.node.query.RuleOwner;
 import io.rafttsdb.node.rules.TemplateQueries.QueryUnavailable;
 import io.rafttsdb.node.rules.file.Rule;
 import io.rafttsdb.node.rules.file.Rule.RuleFailure;
@@ -103,6 +104,7 @@ final class AlertingRule {
     }
   }
 
+  private final RuleOwner owner;
   private final RuleGroup group;
   private final Rule rule;
   private final String id;
@@ -132,7 +134,8 @@ final class AlertingRule {
   private long omittedSinceMs = Long.MAX_VALUE;
 
   /** {@code id} is the rule's in {@link RuleGroup#ruleIds}. */
-  AlertingRule(RuleGroup group, Rule rule, String id, Context context) {
+  AlertingRule(RuleOwner owner, RuleGroup group, Rule rule, String id, Context context) {
+    this.owner = owner;
     this.group = group;
     this.rule = rule;
     this.id = id;
@@ -279,9 +282,11 @@ final class AlertingRule {
       boolean isWhole = expand(labelFields, field -> label(field, values, unavailable), labels);
       labels.values().removeIf(String::isEmpty);
       labels.put(Alert.NAME, rule.name());
+      claim(labels);
       if (!unavailable.isEmpty()) {
         isUncertain = true;
         earlier.restore(labels, unavailable, values.labels());
+        claim(labels); // the tenant's label may be among those
       }
       share(
           earlierSummary == null || unavailable.isEmpty()
@@ -323,6 +328,13 @@ final class AlertingRule {
             .thenComparingLong(draft -> draft.sinceMs));
     omitNewest(drafts);
     return drafts;
+  }
+
+  /** Gives an alert the tenant's label, whatever the rule's labels say. */
+  private void claim(SortedMap<String, String> labels) {
+    if (owner.isTenant() && !owner.tenant().equals(labels.get(owner.settings().label()))) {
+      labels.putAll(Alert.texts(owner.claim(Alert.builder(labels).build())));
+    }
   }
 
   private void share(Map<String, String> labels) {
@@ -370,6 +382,7 @@ final class AlertingRule {
     SortedMap<String, String> labels = shared == null ? new TreeMap<>() : shared;
     labels.put(Alert.NAME, rule.name());
     labels.put(Alert.OMITTED_LABEL, "true");
+    claim(labels);
     long sinceMs = Math.min(omittedSinceMs, context.since.applyAsLong(labels));
     SortedMap<String, String> annotations = new TreeMap<>();
     annotations.put("summary", omitted + " more alerts of " + rule.name() + " are active");

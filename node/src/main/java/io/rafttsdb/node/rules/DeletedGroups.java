@@ -34,6 +34,9 @@ final class DeletedGroups {
   /** Time for a client that renames a group by deleting and then creating it. */
   private static final long RENAME_MS = 3_000;
 
+  /** Time for a last slot to write its samples. A tenant is removed once its groups have ended. */
+  private static final long WRITING_MS = 30_000;
+
   /** By then the series have ended without stale markers, unless the lookback was raised. */
   private static final long WAIT_MAX_MS = 5 * 60_000;
 
@@ -46,19 +49,40 @@ final class DeletedGroups {
     this.context = context;
   }
 
-  /** The last slots of the groups that were deleted long enough ago. */
-  Map<GroupKey, Slot> due(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
-    Map<GroupKey, Slot> deleted = new HashMap<>(slots);
+  /** Notes which of everybody's slots belong to none of everybody's groups. */
+  void find(List<StoredGroup> groups, Set<GroupKey> slots) {
+    Set<GroupKey> deleted = new HashSet<>(slots);
     for (StoredGroup group : groups) {
       deleted.remove(group.key());
       if (StoredNamespace.isUnreadable(group.group())) { // its groups were not deleted
-        deleted.keySet().removeIf(key -> key.namespace().equals(group.namespace()));
+        deleted.removeIf(key ->
+            key.tenant().equals(group.tenant()) && key.namespace().equals(group.namespace()));
       }
     }
     long nowMs = context.clock().millis();
-    sinceMs.keySet().retainAll(deleted.keySet());
-    deleted.keySet().removeIf(key -> nowMs - sinceMs.computeIfAbsent(key, _ -> nowMs) < RENAME_MS);
-    return deleted;
+    sinceMs.keySet().retainAll(deleted);
+    deleted.forEach(key -> sinceMs.putIfAbsent(key, nowMs));
+  }
+
+  /** Whether all deleted groups are ended. */
+  boolean isEmpty() {
+    return sinceMs.isEmpty();
+  }
+
+  /** The last slots of the groups that were deleted long enough ago. */
+  Map<GroupKey, Slot> due() {
+    Map<GroupKey, Slot> due = new HashMap<>();
+    long nowMs = context.clock().millis();
+    sinceMs.forEach((key, ms) -> {
+      Slot last = context.state().slot(key);
+      if (last == null) {
+        sinceMs.remove(key);
+      } else if (nowMs - ms
+          >= (key.isOfTenant() && last.status().carryover().isWriting() ? WRITING_MS : RENAME_MS)) {
+        due.put(key, last);
+      }
+    });
+    return due;
   }
 
   void end(GroupKey key, Slot last) throws ApiError, InterruptedException {
@@ -69,6 +93,7 @@ final class DeletedGroups {
         context
             .queries()
             .evaluate(
+                context.owner(key.tenant()),
                 Duration.ZERO,
                 () -> state.alerts(key).parsedBytes(),
                 storage -> {
@@ -95,7 +120,7 @@ final class DeletedGroups {
     Set<String> names = new HashSet<>();
     long nowMs = context.clock().millis();
     if (nowMs - sinceMs.getOrDefault(key, nowMs) < WAIT_MAX_MS) {
-      for (StoredGroup other : context.store().applied()) {
+      for (StoredGroup other : context.store().overlapping(key.tenant())) {
         Slot slot = context.state().slot(other.key());
         if (slot == null
             || slot.status().sampleMs() <= last.sampleMs()
@@ -114,7 +139,7 @@ final class DeletedGroups {
     long untilMs = Math.max(lastMs, context.clock().millis());
     Recorded ends = new Recorded(lastMs + 1, context.state().routes());
     Set<String> metrics = context.store().ownMetrics(key, status.records(), lastMs);
-    for (StoredGroup other : context.store().applied()) {
+    for (StoredGroup other : context.store().overlapping(key.tenant())) {
       Slot slot = context.state().slot(other.key());
       if (slot != null && slot.status().sampleMs() == lastMs) { // extra slots begin together
         slot.status().records().forEach(metrics::remove);

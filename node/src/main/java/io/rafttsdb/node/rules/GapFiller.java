@@ -1,5 +1,6 @@
 package io.rafttsdb.node.rules;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.state.Carryover;
@@ -16,6 +17,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -34,6 +37,9 @@ final class GapFiller {
   /** How long filling stands still for an unavailable storage; then rules that need it fail. */
   private static final Duration STORAGE_WAIT = Duration.ofMinutes(1);
 
+  /** How long the order of the gaps is kept before new gaps join it. */
+  private static final Duration ORDER_TIME = Duration.ofSeconds(1);
+
   private final RuleContext context;
   private final Backlog backlog;
 
@@ -42,6 +48,9 @@ final class GapFiller {
 
   /** The groups whose failure has been logged since the last time without gaps. */
   private final Set<GroupKey> warned = ConcurrentHashMap.newKeySet();
+
+  /** The groups that had a gap when the scheduler last looked at them. */
+  private final Map<GroupKey, StoredGroup> withGaps = new ConcurrentHashMap<>();
 
   GapFiller(RuleContext context, Backlog backlog) {
     this.context = context;
@@ -54,45 +63,71 @@ final class GapFiller {
   private static final Comparator<Due> ORDER =
       Comparator.comparing(Due::isSlow).thenComparingLong(due -> due.gap.firstMs());
 
-  boolean isDue(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
-    return oldest(groups, slots) != null;
+  /** Takes note of a group's last slot. */
+  void see(StoredGroup group, @Nullable Slot last) {
+    if (due(group, last) == null) {
+      withGaps.remove(group.key());
+    } else {
+      withGaps.put(group.key(), group);
+    }
   }
 
-  /** Null without gaps, and while the senders' backlog is expected. */
-  private @Nullable Due oldest(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
-    Due oldest = null;
-    if (backlog.isExpected(context.clock().millis())) {
+  /** Forgets all other groups. */
+  void retain(Set<GroupKey> groups) {
+    withGaps.keySet().retainAll(groups);
+  }
+
+  /** False without gaps, and while the senders' backlog is expected. */
+  boolean isDue() {
+    return !withGaps.isEmpty() && !backlog.isExpected(context.clock().millis());
+  }
+
+  private @Nullable Due due(StoredGroup group, @Nullable Slot last) {
+    Carryover carryover = last == null ? Carryover.NONE : last.status().carryover();
+    if (carryover.gap() == null) {
       return null;
     }
-    for (StoredGroup group : groups) {
-      Slot slot = slots.get(group.key());
-      Carryover carryover = slot == null ? Carryover.NONE : slot.status().carryover();
-      if (carryover.gap() == null) {
-        continue;
-      }
-      Gap gap =
-          carryover.gapAfter(
-              context.state().filledMs(group.key()), group.plan(context.store().settings()));
-      Due due = gap == null ? null : new Due(group, gap, carryover.isSlow());
-      if (due != null && (oldest == null || ORDER.compare(due, oldest) < 0)) {
-        oldest = due;
-      }
+    Gap gap =
+        carryover.gapAfter(
+            context.state().filledMs(group.key()), group.plan(context.store().settings()));
+    return gap == null ? null : new Due(group, gap, carryover.isSlow());
+  }
+
+  private void enqueue(StoredGroup group, Queue<Due> queue) {
+    Due due = due(group, context.state().slot(group.key()));
+    if (due == null) {
+      withGaps.remove(group.key());
+    } else {
+      queue.add(due);
     }
-    return oldest;
   }
 
   void fill(BooleanSupplier goesOn) throws ApiError, InterruptedException {
-    while (goesOn.getAsBoolean()) {
-      Due due = oldest(context.store().applied(), context.state().slots());
+    Queue<Due> queue = new PriorityQueue<>(ORDER);
+    Deadline ordered = Deadline.after(ORDER_TIME);
+    while (goesOn.getAsBoolean() && isDue()) {
+      if (queue.isEmpty() || ordered.isOver()) {
+        queue.clear();
+        withGaps.values().forEach(group -> enqueue(group, queue));
+        ordered = Deadline.after(ORDER_TIME);
+      }
+      Due due = queue.poll();
       if (due == null) {
-        warned.clear();
-        return;
+        break;
+      }
+      if (!context.store().has(due.group)) {
+        withGaps.remove(due.group.key(), due.group); // the scheduler brings what has replaced it
+        continue;
       }
       try {
         boolean _ = context.run(due.group, () -> 0, storage -> fill(storage, due));
       } catch (IllegalArgumentException e) { // the store is full, which the group's health shows
         throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
       }
+      enqueue(due.group, queue);
+    }
+    if (withGaps.isEmpty()) {
+      warned.clear();
     }
   }
 
@@ -105,7 +140,7 @@ final class GapFiller {
     if (slotMs <= tooOldMs) {
       long lastMs = Math.min(tooOldMs, due.gap.lastMs());
       context.state().filled(due.group, lastMs);
-      context.counters().missed.add(plan.count(slotMs, lastMs));
+      context.counters().of(due.group.key()).missed.add(plan.count(slotMs, lastMs));
       return true;
     }
     long sinceNanos = Objects.requireNonNullElse(waitingSinceNanos, System.nanoTime());
@@ -128,14 +163,17 @@ final class GapFiller {
     if (!evaluation.lacksStorage()) {
       waitingSinceNanos = null;
     }
+    if (!context.store().has(due.group)) { // its tenant may have been removed meanwhile
+      return false;
+    }
     RefusedResults refusals = context.state().write(evaluation.recorded());
     context.state().filled(due.group, slotMs);
-    context.counters().slot(rules);
+    context.counters().of(due.group.key()).slot(rules);
     rules.stream()
         .filter(rule -> !rule.isOk())
         .findFirst()
         .ifPresent(rule -> {
-          context.counters().missed.increment();
+          context.counters().of(due.group.key()).missed.increment();
           if (warned.add(due.group.key())) {
             log.warn(
                 "rule group {}: backfilling missed evaluations failed, so its series may"
@@ -145,7 +183,7 @@ final class GapFiller {
           }
         });
     if (refusals.leaveHoles()) {
-      context.counters().resultsRefused.add(refusals.samples());
+      context.counters().of(due.group.key()).resultsRefused.add(refusals.samples());
     }
     return true;
   }

@@ -181,7 +181,11 @@ final class GroupEvaluation {
   private void markStale(Output output, Map<Output, List<Alert>> before) throws ApiError {
     try {
       for (Alert each : before.getOrDefault(output, List.of())) {
-        recorded.end(each.series(), storage.budget());
+        recorded.end(
+            each.series().stream()
+                .filter(series -> storage.owner().refusal(series).isEmpty())
+                .toList(),
+            storage.budget());
       }
       for (Map.Entry<Long, Set<String>> each : past.recordedAt.entrySet()) {
         if (!output.isAlert && each.getValue().contains(output.name)) {
@@ -306,7 +310,7 @@ final class GroupEvaluation {
                 past.outageMs,
                 attempt,
                 storage::halveTimeLeft);
-        AlertingRule alerting = new AlertingRule(group, rule, id, context);
+        AlertingRule alerting = new AlertingRule(storage.owner(), group, rule, id, context);
         next = alerting.next(before, elements);
         omitted = alerting.omitted();
         attempt.keep();
@@ -339,16 +343,22 @@ final class GroupEvaluation {
   private String recordSeries(int place, List<Alert> next, RequestBudget budget) {
     try (ScopedBudget memory = new ScopedBudget(budget)) {
       Recorded.Draft draft = recorded.new Draft(place, memory);
+      String problem = "";
       for (Alert each : next) {
         for (Labels series : each.series()) {
           double value =
               series.metricName().equals(Alert.SINCE_SERIES) ? each.activeMs() / 1000 : 1;
-          boolean _ = draft.add(series, Result.of(value));
+          String refusal = storage.owner().refusal(series);
+          if (refusal.isEmpty()) {
+            boolean _ = draft.add(series, Result.of(value));
+          } else {
+            problem = "some series " + Alert.SERIES + " were not stored: " + refusal;
+          }
         }
       }
       int _ = draft.record();
       memory.keep();
-      return "";
+      return problem;
     } catch (MemoryRefused e) {
       failed.add(Output.of(group.rules().get(place)));
       return "the series " + Alert.SERIES + " were not stored: " + e.getMessage();
@@ -407,7 +417,12 @@ final class GroupEvaluation {
       }
       Result result =
           histogram == null ? Result.of(each.value()) : new Result(0, histogram.toStored());
-      if (!draft.add(group.recorded(rule, each.labels()), result)) {
+      Labels series = storage.owner().claim(group.recorded(rule, each.labels()));
+      String refusal = storage.owner().refusal(series);
+      if (!refusal.isEmpty()) {
+        throw new RuleFailure(refusal);
+      }
+      if (!draft.add(series, result)) {
         throw new RuleFailure(
             "vector contains metrics with the same labelset after applying rule labels");
       }

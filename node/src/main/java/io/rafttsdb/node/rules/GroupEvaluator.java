@@ -1,6 +1,7 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.PerTenant;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.notify.Notifier;
@@ -35,6 +36,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,7 +61,9 @@ final class GroupEvaluator {
   /** How long after an outage results may be put off until the gap before them is filled. */
   private static final Duration DEFERRAL_MAX = Duration.ofMinutes(15);
 
-  /** Groups with more alerts run one at a time, since each may need most of the memory. */
+  /**
+   * A tenant's groups with more alerts run one at a time, since each may need most of its memory.
+   */
   private static final long STORM_BYTES = 8 << 20;
 
   /** After alerts did not fit into the store, their room leaves this margin. */
@@ -87,7 +91,7 @@ final class GroupEvaluator {
   private final SlotStore state;
   private final Notifier notifier;
   private final Backlog backlog;
-  private final Semaphore storms = new Semaphore(1, true);
+  private final PerTenant<Semaphore> storms = new PerTenant<>(() -> new Semaphore(1, true));
   private final AlertInputs alertInputs = new AlertInputs();
   private final Map<GroupKey, Memory> memories = new ConcurrentHashMap<>();
   private long examinedResumedMs; // guarded by this
@@ -130,11 +134,13 @@ final class GroupEvaluator {
     if (state.alerts(group.key()).parsedBytes() < STORM_BYTES) {
       return attempt(group, assignment, nowMs);
     }
-    storms.acquire();
-    try {
-      return attempt(group, assignment, context.clock().millis());
-    } finally {
-      storms.release();
+    try (PerTenant<Semaphore>.Lease storm = storms.lease(group.tenant())) {
+      storm.limiter().acquire();
+      try {
+        return attempt(group, assignment, context.clock().millis());
+      } finally {
+        storm.limiter().release();
+      }
     }
   }
 
@@ -159,8 +165,8 @@ final class GroupEvaluator {
       return;
     }
     examinedResumedMs = resumedMs;
-    Map<GroupKey, Slot> slots = state.slots();
-    for (StoredGroup each : context.store().applied()) {
+    Map<GroupKey, Slot> slots = state.slotsOfAll();
+    for (StoredGroup each : context.store().appliedOfAll()) {
       Slot last = slots.get(each.key());
       SlotPlan plan = each.plan(context.store().settings());
       if (last != null
@@ -182,6 +188,7 @@ final class GroupEvaluator {
   void retain(Set<GroupKey> groups) {
     state.retain(groups);
     memories.keySet().retainAll(groups);
+    alertInputs.retain(groups.stream().map(GroupKey::tenant).collect(Collectors.toSet()));
   }
 
   /** One attempt at the next slot of a group. */
@@ -292,7 +299,10 @@ final class GroupEvaluator {
                       && !carried.isSlow()
                       && nowMs - outageMs < DEFERRAL_MAX.toMillis()));
       boolean recordsAll = !defers && !isBetweenRecordedSlots(choice);
-      Set<String> urgent = recordsAll ? Set.of() : alertInputs.of(context.store().applied());
+      Set<String> urgent =
+          recordsAll
+              ? Set.of()
+              : alertInputs.of(key.tenant(), context.store().applied(key.tenant()));
       long room = Math.min(memory.alertRoom, AlertRoom.sizeMax(storage.memoryBytesMax(), alerts));
       Map<Long, Set<String>> recordedAt = recordedAt(defers);
       GroupEvaluation evaluation =
@@ -328,9 +338,13 @@ final class GroupEvaluator {
         return false;
       }
       List<Alert> toSend = evaluation.alerts().stream().filter(isSent).toList();
-      notifier.send(group.group(), toSend, context.store().settings(), plan.intervalMs());
+      notifier.send(group, toSend, context.store().settings(), plan.intervalMs());
       memory.notifiedMs = choice.slotMs();
-      context.counters().missed.add(status.missed() - (earlier == null ? 0 : earlier.missed()));
+      context
+          .counters()
+          .of(key)
+          .missed
+          .add(status.missed() - (earlier == null ? 0 : earlier.missed()));
       finish(done, evaluated);
       return true;
     }
@@ -364,8 +378,8 @@ final class GroupEvaluator {
       if (Math.abs(nowMs - outageMs) >= DEFERRAL_MAX.toMillis()) {
         return false;
       }
-      List<StoredGroup> groups = context.store().applied();
-      Set<String> inputs = alertInputs.of(groups);
+      List<StoredGroup> groups = context.store().applied(key.tenant());
+      Set<String> inputs = alertInputs.of(key.tenant(), groups);
       for (StoredGroup each : groups) {
         Slot last = inputs.isEmpty() ? null : state.slot(each.key());
         Carryover left = last == null ? Carryover.NONE : last.status().carryover();
@@ -491,7 +505,7 @@ final class GroupEvaluator {
       }
       while (true) {
         try {
-          return StoredAlerts.of(kept, state.hasSecondFormat());
+          return state.toStore(key, kept);
         } catch (StoredAlerts.TooLarge e) {
           long less = (long) (size * e.fitting * ROOM_MARGIN);
           if (less < room) {
@@ -509,19 +523,21 @@ final class GroupEvaluator {
         throws StoreUnavailable, InterruptedException {
       GroupStatus status = done.status();
       if (done.samples() == SlotStore.Samples.DROPPED) {
-        context.counters().commitsFailed.increment();
-        context.counters().slot(status.rules());
+        if (!key.isOfTenant()) { // a tenant's fails by its own limits, and counts as failed rules
+          context.counters().commitsFailed.increment();
+        }
+        context.counters().of(key).slot(status.rules());
         return;
       }
       SlotStore.Finished finished = state.finishSamples(key, done, evaluated);
       RefusedResults refusals = finished.refusals();
-      context.counters().resultsRefused.add(refusals.samples());
+      context.counters().of(key).resultsRefused.add(refusals.samples());
       // Samples that still wait would look refused.
       List<RuleStatus> rules =
           finished.isDelivered()
               ? refusals.blame(status.rules(), evaluated.samples(), storage)
               : status.rules();
-      context.counters().slot(rules);
+      context.counters().of(key).slot(rules);
       if (done.samples() == SlotStore.Samples.TO_BE_WRITTEN || !rules.equals(status.rules())) {
         long nanos = System.nanoTime() - beginNanos;
         Carryover carryover = status.carryover().writing(false).withSlowSlots(slowSlots(nanos));

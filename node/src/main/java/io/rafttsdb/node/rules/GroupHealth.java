@@ -135,8 +135,13 @@ final class GroupHealth implements MetricSource {
   @Override
   public void collect(MetricSink sink) {
     Map<Health, Integer> counts = new EnumMap<>(Health.class);
+    Map<Health, Integer> ofTenants = new EnumMap<>(Health.class);
     long omitted = 0;
-    for (StoredGroup group : store.applied()) {
+    for (StoredGroup group : store.appliedOfAll()) {
+      if (group.key().isOfTenant()) { // apart, so that a team's mistake does not page the operator
+        ofTenants.merge(of(group).health, 1, Integer::sum);
+        continue;
+      }
       counts.merge(of(group).health, 1, Integer::sum);
       Slot slot = state.slot(group.key());
       omitted +=
@@ -148,6 +153,13 @@ final class GroupHealth implements MetricSource {
               "raft_tsdb_rule_groups",
               "The cluster's rule groups, as this node sees them.",
               counts.getOrDefault(each, 0));
+    }
+    for (Health each : ofTenants.isEmpty() ? new Health[0] : Health.values()) {
+      sink.with("health", each.text())
+          .gauge(
+              "raft_tsdb_tenant_rule_groups",
+              "The rule groups of all tenants, as this node sees them.",
+              ofTenants.getOrDefault(each, 0));
     }
     sink.gauge(
         "raft_tsdb_rule_alerts_omitted",

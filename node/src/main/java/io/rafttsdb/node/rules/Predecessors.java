@@ -24,8 +24,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a new group takes over from the groups that it may be a renamed copy of: deleted ones, and
- * those that have some of the same rules and may be deleted next.
+ * What a new group takes over from the groups of its tenant that it may be a renamed copy of:
+ * deleted ones, and those that have some of the same rules and may be deleted next.
  *
  * @param slotMs the last slot of any of them; 0 if there is none
  * @param gap what they have still to record of the same metrics
@@ -36,7 +36,7 @@ record Predecessors(
 
   static Predecessors of(StoredGroup group, RuleContext context, RequestBudget budget) {
     Map<GroupKey, RuleGroup> live = new HashMap<>();
-    context.store().applied().forEach(each -> live.put(each.key(), each.group()));
+    context.store().applied(group.tenant()).forEach(each -> live.put(each.key(), each.group()));
     Map<Rule, String> own = alertIds(group.group());
     Map<List<Object>, Alert> taken = new HashMap<>();
     // Of two groups with the same rule id, each would resolve the alerts that the other continues.
@@ -52,7 +52,8 @@ record Predecessors(
     Set<String> records = Set.copyOf(group.group().records());
     SlotPlan plan = group.plan(context.store().settings());
     // The latest state of an alert wins.
-    List<Map.Entry<GroupKey, Slot>> slots = new ArrayList<>(context.state().slots().entrySet());
+    List<Map.Entry<GroupKey, Slot>> slots =
+        new ArrayList<>(context.state().slots(group.tenant()).entrySet());
     slots.sort(Comparator.comparingLong(each -> each.getValue().status().slotMs()));
     for (Map.Entry<GroupKey, Slot> each : slots) {
       RuleGroup other = live.get(each.getKey());

@@ -19,8 +19,10 @@ import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.RuleNamespaces;
 import io.rafttsdb.node.rules.state.RuleStore;
 import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.state.RuleStore.Target;
 import io.rafttsdb.node.rules.state.StoredNamespace;
 import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.HashSet;
 import java.util.List;
@@ -33,11 +35,18 @@ import java.util.function.BiFunction;
 /**
  * Mimir's ruler API, which mimirtool, Alloy and Grafana use to read and change rules: {@code
  * /config/v1/rules}, and {@code /rules} for older versions of Grafana. The messages are Mimir's
- * too: Grafana detects from them that rules are editable.
+ * too: Grafana detects from them that rules are editable. A tenant reaches only its own rules, and
+ * a request without one the operator's.
  */
 record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) {
 
   private static final List<String> PATHS = List.of("/config/v1/rules", "/rules");
+
+  /**
+   * Before a tenant and a namespace. It takes more rules than the tenant may have now, so it is no
+   * route of tenants: behind a proxy that sets their header, they all look like admins.
+   */
+  private static final String RESTORE = "/api/v1/cluster/tenant-rules";
 
   private static final String YAML = "application/yaml";
 
@@ -61,12 +70,26 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
     for (String path : PATHS) {
       String below = path + "/{names...}";
       router
-          .get(path, Access.READ, handler(request -> namespaces(store.read())))
-          .get(below, Access.READ, handler(this::read))
-          .postData(below, Access.WRITE, changing(this::put))
-          .putData(below, Access.WRITE, changing(this::replace))
-          .add("DELETE", below, Access.WRITE, changing(this::delete));
+          .get(
+              path,
+              Access.READ_OWN,
+              handler(request -> namespaces(request, store.read(request.tenant()))))
+          .get(below, Access.READ_OWN, handler(this::read))
+          .postData(below, Access.WRITE_OWN, changing(this::put))
+          .putData(below, Access.WRITE_OWN, changing(this::replace))
+          .add("DELETE", below, Access.WRITE_OWN, changing(this::delete));
     }
+    router.putData(RESTORE + "/{names...}", Access.ADMIN, changing(this::restore));
+    String ofCortex = "/api/v1/rules/{names...}";
+    Router.Handler hint =
+        _ ->
+            HttpReply.text(
+                400,
+                "/api/v1/rules is Prometheus's list of rules: give cortextool the flag --use-legacy-routes, or use /config/v1/rules");
+    router
+        .get(ofCortex, Access.USER, hint)
+        .postData(ofCortex, Access.USER, hint)
+        .add("DELETE", ofCortex, Access.USER, hint);
   }
 
   @FunctionalInterface
@@ -88,6 +111,10 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
   private record TextHandler(Endpoint endpoint) implements Router.Handler {
     @Override
     public HttpReply handle(HttpRequest request) throws InterruptedException {
+      if (request.userLabel() != null && request.tenant().isEmpty()) {
+        return HttpReply.unavailable(
+            "this node is not ready: it does not know yet whether the cluster has tenants");
+      }
       try {
         return endpoint.answer(request);
       } catch (ApiError | StoreUnavailable e) {
@@ -129,34 +156,38 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
                 + RuleFile.LENGTH_MAX
                 + " characters: split them into several namespaces");
       }
-      try (PooledBudget budget = queries.budget((long) EXPECTED_BYTES_PER_BYTE * bytes)) {
+      try (PooledBudget budget =
+          queries.budget(request.tenant(), (long) EXPECTED_BYTES_PER_BYTE * bytes)) {
         return edit.answer(request, budget);
       }
     });
   }
 
-  private HttpReply namespaces(List<StoredGroup> groups) throws ApiError, InterruptedException {
+  private HttpReply namespaces(HttpRequest request, List<StoredGroup> groups)
+      throws ApiError, InterruptedException {
     SortedMap<String, List<RuleGroup>> namespaces = StoredGroup.byNamespace(groups);
     long bytes = namespaces.values().stream().mapToLong(RuleFile::writingBytes).max().orElse(0);
-    return yaml(bytes, out -> RuleNamespaces.write(namespaces, out));
+    return yaml(request, bytes, out -> RuleNamespaces.write(namespaces, out));
   }
 
-  private HttpReply yaml(long writingBytes, HttpReply.BodyWriter writer)
+  private HttpReply yaml(HttpRequest request, long writingBytes, HttpReply.BodyWriter writer)
       throws ApiError, InterruptedException {
-    return queries.reply("", writingBytes, _ -> HttpReply.streamed(200, YAML, writer));
+    return queries.reply(
+        request.tenant(), writingBytes, _ -> HttpReply.streamed(200, YAML, writer));
   }
 
   private HttpReply read(HttpRequest request)
       throws ApiError, StoreUnavailable, InterruptedException {
     List<String> names = names(request);
     if (names.size() == 1) {
-      return namespaces(ofNamespace(names.getFirst()));
+      return namespaces(request, ofNamespace(request.tenant(), names.getFirst()));
     }
-    StoredGroup found = group(names).orElse(null);
+    StoredGroup found = group(request, names).orElse(null);
     if (found == null) {
       return noGroup();
     }
     return yaml(
+        request,
         RuleFile.writingBytes(List.of(found.group())),
         out -> out.write(RuleFile.writeGroup(found.group()).getBytes(UTF_8)));
   }
@@ -172,20 +203,24 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
     return Router.segments(path.substring(prefix.length()));
   }
 
-  private List<StoredGroup> ofNamespace(String namespace)
+  private List<StoredGroup> ofNamespace(String tenant, String namespace)
       throws StoreUnavailable, InterruptedException {
-    return store.read().stream().filter(each -> each.namespace().equals(namespace)).toList();
+    return store.read(tenant).stream().filter(each -> each.namespace().equals(namespace)).toList();
   }
 
-  private Optional<StoredGroup> group(List<String> names)
+  private Optional<StoredGroup> group(HttpRequest request, List<String> names)
       throws StoreUnavailable, InterruptedException {
-    return ofNamespace(namespace(names.subList(0, names.size() - 1))).stream()
+    return ofNamespace(request.tenant(), namespace(names.subList(0, names.size() - 1))).stream()
         .filter(each -> each.group().name().equals(names.getLast()))
         .findFirst();
   }
 
   private static String namespace(List<String> names) {
     return String.join("/", names);
+  }
+
+  private static Target target(HttpRequest request, String namespace) {
+    return new Target(request.tenant(), namespace, false);
   }
 
   private static HttpReply noGroup() {
@@ -211,7 +246,10 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
       throws StoreUnavailable, InterruptedException {
     RuleGroup group =
         parse(request, budget, (text, tree) -> List.of(RuleFile.parseGroup(text, tree))).getFirst();
-    store.change(namespace(names(request)), budget, groups -> groups.put(group.name(), group));
+    store.change(
+        target(request, namespace(names(request))),
+        budget,
+        groups -> groups.put(group.name(), group));
     return accepted();
   }
 
@@ -221,9 +259,26 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
    */
   private HttpReply replace(HttpRequest request, RequestBudget budget)
       throws StoreUnavailable, InterruptedException {
-    String namespace = namespace(names(request));
+    return replace(target(request, namespace(names(request))), request, budget);
+  }
+
+  private HttpReply restore(HttpRequest request, RequestBudget budget)
+      throws StoreUnavailable, InterruptedException {
+    List<String> names = Router.segments(request.path().substring(RESTORE.length()));
+    if (names.size() < 2 || !TenantSettings.isName(names.getFirst())) {
+      throw new IllegalArgumentException("expected the path " + RESTORE + "/TENANT/NAMESPACE");
+    }
+    return replace(
+        new Target(names.getFirst(), namespace(names.subList(1, names.size())), true),
+        request,
+        budget);
+  }
+
+  private HttpReply replace(Target target, HttpRequest request, RequestBudget budget)
+      throws StoreUnavailable, InterruptedException {
     List<RuleGroup> wanted = parse(request, budget, RuleFile::parse);
-    List<RuleGroup> present = ofNamespace(namespace).stream().map(StoredGroup::group).toList();
+    List<RuleGroup> present =
+        ofNamespace(target.tenant(), target.namespace()).stream().map(StoredGroup::group).toList();
     Set<String> gone = new HashSet<>();
     present.forEach(group -> gone.add(group.name()));
     wanted.forEach(group -> gone.remove(group.name()));
@@ -232,7 +287,7 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
       return accepted();
     }
     store.change(
-        namespace,
+        target,
         budget,
         groups -> {
           groups.keySet().removeAll(gone);
@@ -245,13 +300,13 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
       throws StoreUnavailable, InterruptedException {
     List<String> names = names(request);
     if (names.size() == 1) {
-      if (ofNamespace(names.getFirst()).isEmpty()) {
+      if (ofNamespace(request.tenant(), names.getFirst()).isEmpty()) {
         return HttpReply.text(404, "group namespace does not exist");
       }
-      store.change(names.getFirst(), budget, Map::clear);
+      store.change(target(request, names.getFirst()), budget, Map::clear);
       return accepted();
     }
-    StoredGroup group = group(names).orElse(null);
+    StoredGroup group = group(request, names).orElse(null);
     if (group == null) {
       return noGroup();
     }
@@ -261,7 +316,8 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
           "this group is a placeholder for stored rules that can't be read; delete the"
               + " whole namespace");
     }
-    store.change(group.namespace(), budget, groups -> groups.remove(names.getLast()));
+    store.change(
+        target(request, group.namespace()), budget, groups -> groups.remove(names.getLast()));
     return accepted();
   }
 

@@ -67,7 +67,7 @@ final class RuleFileLoader implements AutoCloseable {
             String.join(", ", groups.keySet()));
         return true;
       }
-      SortedMap<String, List<RuleGroup>> present = StoredGroup.byNamespace(store.read());
+      SortedMap<String, List<RuleGroup>> present = StoredGroup.byNamespace(store.read(""));
       int differences = RuleChange.between(present, groups).size();
       if (differences > 0) {
         log.warn(

@@ -147,10 +147,12 @@ record RuleListing(
 
   private List<StoredGroup> groups(HttpRequest request) throws ApiError, InterruptedException {
     List<StoredGroup> groups = new ArrayList<>();
-    if (request.userLabel() == null) { // rules would reveal other users' series
+    String tenant = request.tenant();
+    // The operator's rules would reveal other users' series.
+    if (request.userLabel() == null || !tenant.isEmpty()) {
       var _ = ReadyShards.of(table);
       try {
-        groups.addAll(isStale(request) ? store.applied() : store.read());
+        groups.addAll(isStale(request) ? store.applied(tenant) : store.read(tenant));
       } catch (StoreUnavailable e) {
         throw ApiError.unavailable(e.getMessage() + Leaderless.STALE_HINT);
       }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.admission.ClockGauge;
 import io.rafttsdb.node.admission.ClockGauge.ClockVerdict;
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.query.RuleQueries;
@@ -16,6 +17,7 @@ import io.rafttsdb.node.rules.state.SlotStore.Slot;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
@@ -72,6 +74,12 @@ final class RuleScheduler implements AutoCloseable {
   /** A clock that is behind for a moment, as at boot, must not take the groups into the past. */
   private static final Duration GO_BACK_DELAY = Duration.ofSeconds(10);
 
+  /** So often all groups are looked at, for what has changed between their slots. */
+  private static final Duration SWEEP_PERIOD = Duration.ofSeconds(10);
+
+  /** What the agenda was made for, and when it is made anew at the latest. */
+  private record Sweep(List<StoredGroup> groups, RuleSettings settings, Deadline next) {}
+
   /** The kinds of work that the scheduler starts. */
   record Jobs(
       GroupEvaluator evaluator,
@@ -106,6 +114,11 @@ final class RuleScheduler implements AutoCloseable {
   private long newestSeenNanos;
 
   private long activeNanos = System.nanoTime(); // owned by the polling thread
+
+  // Owned by the polling thread.
+  private final Agenda agenda = new Agenda();
+  private @Nullable Sweep sweep;
+  private long polledMs;
 
   private final Rounds thread = new Rounds("rules", this::poll);
   private volatile boolean isClosed;
@@ -156,41 +169,102 @@ final class RuleScheduler implements AutoCloseable {
   }
 
   private Duration poll(List<String> members, String self, boolean isVoter, boolean isLeading) {
-    Map<GroupKey, Slot> last = state.slots();
-    last.values().forEach(each -> backlog.outageEnded(each.status().carryover().outageMs()));
-    noteNewest(last);
-    List<StoredGroup> groups = store.applied();
-    Set<GroupKey> keys = groups.stream().map(StoredGroup::key).collect(Collectors.toSet());
+    long nowMs = clock.millis();
+    List<StoredGroup> groups = toLookAt(nowMs);
+    Map<GroupKey, Slot> last = new HashMap<>();
     for (StoredGroup group : groups) {
-      boolean goesBack = goesBack(group.key(), last.get(group.key()));
-      if (goesBack || isDue(group, last.get(group.key()), members, self)) {
+      Slot slot = state.slot(group.key());
+      if (slot != null) {
+        last.put(group.key(), slot);
+        backlog.outageEnded(slot.status().carryover().outageMs());
+        noteNewest(Math.max(newestFinishedMs, slot.status().finishedMs()));
+      }
+      jobs.filler.see(group, slot);
+    }
+    List<StoredGroup> busy = new ArrayList<>();
+    for (StoredGroup group : groups) {
+      Slot slot = last.get(group.key());
+      boolean goesBack = goesBack(group.key(), slot);
+      if (goesBack || isDue(group, slot, members, self)) {
         start("evaluating", group.key(), () -> evaluate(group, members, self, goesBack));
       } else if (!jobs.watch.areWritesPaused() && state.outbox().hasWaiting(group.key())) {
         start("delivering", group.key(), () -> deliver(group.key()));
       }
+      long idleUntilMs = idleUntilMs(group, slot, nowMs);
+      if (idleUntilMs > nowMs) {
+        agenda.add(group, idleUntilMs);
+      } else {
+        busy.add(group);
+      }
     }
-    aheadSinceNanos.keySet().retainAll(keys);
-    newSinceMs.keySet().removeIf(key -> last.containsKey(key) || !keys.contains(key));
-    jobs.evaluator.retain(keys);
-    health.retain(keys);
-    if (isVoter && jobs.resender.isDue(groups, last)) {
-      start("resending", "the alerts of late groups", jobs.resender::resend);
+    newSinceMs.keySet().removeIf(last::containsKey);
+
+    List<StoredGroup> late = isVoter ? jobs.resender.due(busy, last) : List.of();
+    if (!late.isEmpty()) {
+      start("resending", "the alerts of late groups", () -> jobs.resender.resend(late));
     }
-    if (isLeading && !jobs.watch.areWritesPaused() && jobs.filler.isDue(groups, last)) {
+    if (isLeading && !jobs.watch.areWritesPaused() && jobs.filler.isDue()) {
       start("filling", "gaps in recorded series", () -> jobs.filler.fill(this::isLeading));
     }
-    Map<GroupKey, Slot> deleted = jobs.deleted.due(groups, last);
+    Map<GroupKey, Slot> deleted = jobs.deleted.due();
     if (isLeading) {
       deleted.forEach((key, slot) -> start("ending", key, () -> jobs.deleted.end(key, slot)));
     }
-    return keys.equals(last.keySet()) ? pause(groups, last) : stayActive();
+    Duration pause =
+        last.size() == groups.size() && jobs.deleted.isEmpty() ? pause(busy, last) : stayActive();
+    busy.forEach(group -> agenda.add(group, nowMs));
+    return pause;
+  }
+
+  /** The groups whose time has come; all of them if the times may no longer hold. */
+  @SuppressWarnings("ReferenceEquality") // the store keeps both for as long as they are unchanged
+  private List<StoredGroup> toLookAt(long nowMs) {
+    List<StoredGroup> all = store.appliedOfAll();
+    RuleSettings settings = store.settings();
+    boolean isClockSetBack = nowMs < polledMs;
+    polledMs = nowMs;
+    if (sweep != null
+        && sweep.groups == all
+        && sweep.settings == settings
+        && !sweep.next.isOver()
+        && !isClockSetBack) {
+      return agenda.takeUpTo(nowMs);
+    }
+    sweep = new Sweep(all, settings, Deadline.after(SWEEP_PERIOD));
+    agenda.clear();
+    Map<GroupKey, Slot> slots = state.slotsOfAll();
+    slots.values().forEach(each -> backlog.outageEnded(each.status().carryover().outageMs()));
+    noteNewest(
+        slots.values().stream().mapToLong(each -> each.status().finishedMs()).max().orElse(0));
+    jobs.deleted.find(all, slots.keySet());
+    Set<GroupKey> keys = all.stream().map(StoredGroup::key).collect(Collectors.toSet());
+    aheadSinceNanos.keySet().retainAll(keys);
+    newSinceMs.keySet().retainAll(keys);
+    jobs.evaluator.retain(keys);
+    jobs.filler.retain(keys);
+    health.retain(keys);
+    return all;
+  }
+
+  /** Until when there is nothing to do for a group, nor to wait for. */
+  private long idleUntilMs(StoredGroup group, @Nullable Slot last, long nowMs) {
+    if (last == null) {
+      return nowMs;
+    }
+    boolean isBusy =
+        last.status().isAheadOf(nowMs)
+            || last.status().carryover().isWriting()
+            || inProgress.contains(group.key())
+            || state.outbox().hasWaiting(group.key());
+    return isBusy ? nowMs : group.plan(store.settings()).dueMs(last.status());
   }
 
   private void watchWrites(ShardMap shards) {
     boolean werePaused = jobs.watch.areWritesPaused();
     jobs.watch.observe(shards, queries.isStalled(), clock.millis());
     if (werePaused && !jobs.watch.areWritesPaused() && shards.home().isLeader()) {
-      store.applied().forEach(group -> state.outbox().adopt(group.key()));
+      store.appliedOfAll().forEach(group -> state.outbox().adopt(group.key()));
+      sweep = null;
     }
     if (jobs.watch.hasNews(shards, clock.millis())) {
       start("publishing", "the time of the senders' backlog", jobs.watch::publish);
@@ -200,7 +274,7 @@ final class RuleScheduler implements AutoCloseable {
   /** With a long interval, the next slot would come too late for the samples that wait. */
   private void deliver(GroupKey key) throws ApiError, InterruptedException {
     long bytes = (long) EntrySize.COPIES * state.outbox().outstanding(key).length();
-    try (PooledBudget _ = queries.budget(bytes)) {
+    try (PooledBudget _ = queries.budget(key.tenant(), bytes)) {
       if (!state.outbox().retry(key)) {
         throw ApiError.unavailable("a shard does not accept samples yet");
       }
@@ -217,7 +291,7 @@ final class RuleScheduler implements AutoCloseable {
   /** Until the next slot of any group. Slots that follow each other closely share a poll. */
   private Duration pause(List<StoredGroup> groups, Map<GroupKey, Slot> last) {
     long nowMs = clock.millis();
-    long pauseMs = REST_PERIOD.toMillis();
+    long pauseMs = Math.min(REST_PERIOD.toMillis(), agenda.nextMs() - nowMs);
     var settings = store.settings();
     for (StoredGroup group : groups) {
       SlotPlan plan = group.plan(settings);
@@ -283,9 +357,7 @@ final class RuleScheduler implements AutoCloseable {
         >= GO_BACK_DELAY.toNanos();
   }
 
-  private void noteNewest(Map<GroupKey, Slot> last) {
-    long finishedMs =
-        last.values().stream().mapToLong(each -> each.status().finishedMs()).max().orElse(0);
+  private void noteNewest(long finishedMs) {
     if (finishedMs != newestFinishedMs) {
       newestFinishedMs = finishedMs;
       newestSeenNanos = System.nanoTime();

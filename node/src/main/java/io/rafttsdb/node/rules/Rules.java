@@ -12,6 +12,7 @@ import io.rafttsdb.node.rules.state.RuleCounters;
 import io.rafttsdb.node.rules.state.RuleStore;
 import io.rafttsdb.node.rules.state.SampleOutbox;
 import io.rafttsdb.node.rules.state.SlotStore;
+import io.rafttsdb.node.rules.state.TenantRoom;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ShardTable;
@@ -59,8 +60,9 @@ public final class Rules implements MetricSource, AutoCloseable {
       AlertmanagerAccess access,
       ActivityTracker tracker) {
     this.rules = new RuleStore(store, Runtime.getRuntime().maxMemory() / RULES_HEAP_SHARE);
-    this.outbox = new SampleOutbox(store, counters);
-    SlotStore state = new SlotStore(store, outbox);
+    TenantRoom room = new TenantRoom(store);
+    this.outbox = new SampleOutbox(store, counters, room);
+    SlotStore state = new SlotStore(store, outbox, room);
     // An alert's end by a wrong local clock would resolve it.
     InstantSource clock = clockGauge.agreedClock();
     this.notifier = new Notifier(clock, ownUrl, access, () -> TenantSettings.in(table.settings()));

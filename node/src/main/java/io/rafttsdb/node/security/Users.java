@@ -192,7 +192,7 @@ public final class Users {
       case SEND -> Role.SEND;
       case READ, READ_OWN, PAGE -> Role.READ;
       case BACKUP -> Role.BACKUP;
-      case WRITE -> Role.WRITE;
+      case WRITE, WRITE_OWN -> Role.WRITE;
       case ADMIN, ADMIN_OWN, NODES -> Role.ADMIN;
     };
   }

@@ -171,6 +171,10 @@ public final class JsonObject {
     };
   }
 
+  public List<String> names() {
+    return List.copyOf(fields.keySet());
+  }
+
   /** Whether the field is present and not null. */
   public boolean has(String name) {
     return fields.get(name) != null;

@@ -13,6 +13,7 @@ import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.RawHistogram;
 import io.rafttsdb.node.ingest.RawRequest;
+import io.rafttsdb.node.query.RuleOwner;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
 import io.rafttsdb.promql.value.QueryResult;
@@ -315,7 +316,7 @@ final class ReadsAcrossShardsTest {
   private static AutoCloseable fillMemory() throws Exception {
     List<PooledBudget> queries = new ArrayList<>();
     for (int node : List.of(0, 1, 2)) {
-      queries.add(nodes.ruleQueries(node).budget(Long.MAX_VALUE));
+      queries.add(nodes.ruleQueries(node).budget("", Long.MAX_VALUE));
     }
     return () -> queries.forEach(PooledBudget::close);
   }
@@ -328,6 +329,7 @@ final class ReadsAcrossShardsTest {
           nodes
               .ruleQueries(REMOTE)
               .evaluate(
+                  RuleOwner.OPERATOR,
                   LIMIT,
                   () -> 0,
                   view ->
@@ -518,7 +520,8 @@ final class ReadsAcrossShardsTest {
   void noRuleGroupRunsOnAnOutdatedShard0() {
     nodes.stop(1);
     nodes.stop(LOCAL);
-    assertThatThrownBy(() -> nodes.ruleQueries(REMOTE).evaluate(LIMIT, () -> 0, _ -> true))
+    assertThatThrownBy(
+            () -> nodes.ruleQueries(REMOTE).evaluate(RuleOwner.OPERATOR, LIMIT, () -> 0, _ -> true))
         .hasMessageContaining("no linearizable read was possible");
   }
 

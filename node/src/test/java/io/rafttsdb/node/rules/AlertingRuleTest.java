@@ -9,6 +9,7 @@ import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.admission.RequestTimedOut;
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.query.RuleOwner;
 import io.rafttsdb.node.rules.AlertingRule.Context;
 import io.rafttsdb.node.rules.file.Rule;
 import io.rafttsdb.node.rules.file.Rule.RuleFailure;
@@ -75,6 +76,7 @@ final class AlertingRuleTest {
     long slotMs = minute * MINUTE_MS;
     TemplateQueries queries = new TemplateQueries(source, budget);
     return new AlertingRule(
+        RuleOwner.OPERATOR,
         group,
         group.rules().getFirst(),
         group.ruleIds().getFirst(),

@@ -6,6 +6,7 @@ import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.MemoryPool;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.query.RuleOwner;
 import io.rafttsdb.node.rules.AlertingRule.Context;
 import io.rafttsdb.node.rules.TemplateQueries.Source;
 import io.rafttsdb.node.rules.file.Rule;
@@ -82,7 +83,12 @@ final class EarlierLabelsTest {
       List<Element> found =
           Stream.of(instances).map(each -> new Element(Labels.of("instance", each), 1)).toList();
       AlertingRule rule =
-          new AlertingRule(group, group.rules().getFirst(), group.ruleIds().getFirst(), context);
+          new AlertingRule(
+              RuleOwner.OPERATOR,
+              group,
+              group.rules().getFirst(),
+              group.ruleIds().getFirst(),
+              context);
       alerts = StoredAlerts.of(rule.next(alerts, found), true).parse();
     }
 

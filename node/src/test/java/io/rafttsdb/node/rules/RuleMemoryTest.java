@@ -69,17 +69,20 @@ final class RuleMemoryTest {
     RuleStore smallHeap = new RuleStore(store, 1);
     RuleGroup shorter = RuleFile.parseGroup("{name: g, rules: [{record: a, expr: vector(1)}]}");
 
-    assertThat(records(smallHeap.applied())).containsExactly("a", "b");
-    assertThatThrownBy(() -> smallHeap.change("more", UNLIMITED, all -> all.put("g", shorter)))
+    assertThat(records(smallHeap.applied(""))).containsExactly("a", "b");
+    assertThatThrownBy(() ->
+            smallHeap.change(
+                new RuleStore.Target("", "more", false), UNLIMITED, all -> all.put("g", shorter)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContainingAll("all rules together would exceed the limit", "-Xmx");
 
-    smallHeap.change("stored", UNLIMITED, all -> all.put("g", shorter));
-    assertThat(records(smallHeap.read())).containsExactly("a");
+    smallHeap.change(
+        new RuleStore.Target("", "stored", false), UNLIMITED, all -> all.put("g", shorter));
+    assertThat(records(smallHeap.read(""))).containsExactly("a");
     long bytes = metric("raft_tsdb_rules_bytes");
 
-    smallHeap.change("stored", UNLIMITED, Map::clear);
-    assertThat(records(smallHeap.read())).isEmpty();
+    smallHeap.change(new RuleStore.Target("", "stored", false), UNLIMITED, Map::clear);
+    assertThat(records(smallHeap.read(""))).isEmpty();
     assertThat(bytes - metric("raft_tsdb_rules_bytes"))
         .isEqualTo(RuleGroup.memoryBytes(List.of(shorter)));
     assertThat(metric("raft_tsdb_rules_bytes_max")).isEqualTo(Runtime.getRuntime().maxMemory() / 8);

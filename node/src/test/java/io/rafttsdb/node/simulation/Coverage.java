@@ -35,6 +35,7 @@ final class Coverage {
     CHUNKS_FLUSHED,
     DENSE_MERGE,
     DENSE_IMPORT,
+    RULE_OF_TENANT,
     DIGEST_CONFIRMED,
     REF_DROPPED_IN_FLIGHT,
     START_ZERO_REPLACED,
@@ -81,6 +82,12 @@ final class Coverage {
         && command instanceof LogCommand.ImportBlock block
         && block.encoding() == BlockEncoding.DENSE) {
       add(Event.DENSE_IMPORT);
+    }
+    if (tookEffect
+        && command instanceof LogCommand.Commit commit
+        && commit.transaction().changes().stream()
+            .anyMatch(each -> each.key().startsWith("tenant-rule-slots/"))) {
+      add(Event.RULE_OF_TENANT);
     }
     if (command instanceof LogCommand.Append append) {
       append.batches().forEach(this::addSections);

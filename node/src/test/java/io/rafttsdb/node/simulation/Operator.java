@@ -9,6 +9,8 @@ import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.ingest.WritePath.Decoded;
 import io.rafttsdb.node.placement.Replacement;
 import io.rafttsdb.node.placement.Replacements;
+import io.rafttsdb.node.query.RuleOwner;
+import io.rafttsdb.node.rules.state.GroupKey;
 import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.simulation.Ledger.Place;
 import io.rafttsdb.node.simulation.Request.Sample;
@@ -192,9 +194,12 @@ record Operator(
 
   /** Commits a rule's result together with its state, if no other node has done so first. */
   private void evaluateRule() {
-    Labels labels = Labels.of(Labels.METRIC_NAME, "recorded", "instance", instance());
+    RuleOwner owner = ruleOwner();
+    Labels labels = owner.claim(Labels.of(Labels.METRIC_NAME, "recorded", "instance", instance()));
     TwinShard shard = shardOf(labels);
-    String key = "rules/" + chance.below(3);
+    String group = "" + chance.below(3);
+    String key =
+        owner.isTenant() ? new GroupKey(owner.tenant(), "ns", group).slotKey() : "rules/" + group;
     long revision =
         shard.leader().keyValues(key).stream()
             .mapToLong(KeyValue::revision)
@@ -216,6 +221,16 @@ record Operator(
     }
   }
 
+  /** Once the cluster allows it, most rules are those of tenants, who are the pods. */
+  private RuleOwner ruleOwner() {
+    Shard first = shards.getFirst().leader();
+    TenantSettings tenants = TenantSettings.in(first.settings());
+    int pod = Math.floorMod(scrapers.nowMs() / 1000, 5);
+    return first.clusterVersion() >= ClusterVersions.TENANT_RULES && tenants.isOn() && pod < 4
+        ? new RuleOwner("p" + pod, tenants)
+        : RuleOwner.OPERATOR;
+  }
+
   /** Adds the key-values of the first shard that came with later cluster versions. */
   private List<Change> withNewerState(TwinShard shard, Change change) {
     List<Change> changes = new ArrayList<>(List.of(change));
@@ -227,6 +242,11 @@ record Operator(
     }
     if (version >= ClusterVersions.ALERTING) {
       changes.add(new Change("rule-fills/ns/g", second < 20 ? null : "" + scrapers.nowMs()));
+    }
+    if (change.key().startsWith("tenant-")) {
+      String tenant = change.key().split("/", -1)[1];
+      changes.add(new Change("tenant-rules/" + tenant + "/ns", change.value()));
+      changes.add(new Change("tenant-rules-changed", "yes"));
     }
     if (version >= ClusterVersions.HEALING) {
       MemberAddress node =

@@ -19,11 +19,25 @@ final class Notification {
   /** This object, its arrays' headers, its key and its entry in a queue. */
   private static final int OVERHEAD_BYTES = 200;
 
+  /**
+   * To the graph of a rule's expression.
+   *
+   * @param tenant whose rule it is; empty for the operator's, whatever labels its alerts have
+   */
+  record Link(String url, String expr, String tenant) {
+    String text() {
+      return url
+          + "/graph?g0.expr="
+          + URLEncoder.encode(expr, UTF_8)
+          + "&g0.tab=1"
+          + (tenant.isEmpty() ? "" : "&tenant=" + tenant);
+    }
+  }
+
   private final String tenant;
   private final byte[] labels;
   private final byte[] fields;
-  private final String url;
-  private final String expr;
+  private final Link link;
   private final long validMs;
 
   /**
@@ -31,16 +45,10 @@ final class Notification {
    *
    * @param tenant empty if it has none
    * @param labels identify the alert to an Alertmanager
-   * @param url the base of the link
    * @param validMs when a firing alert expires; it is not sent after that
    */
   Notification(
-      String tenant,
-      SortedMap<String, String> labels,
-      Alert alert,
-      String url,
-      String expr,
-      long validMs) {
+      String tenant, SortedMap<String, String> labels, Alert alert, Link link, long validMs) {
     this.tenant = tenant;
     this.labels = Alert.object(labels).toLine().getBytes(UTF_8);
     this.fields =
@@ -50,8 +58,7 @@ final class Notification {
             .with("endsAt", Instant.ofEpochMilli(alert.isActive() ? validMs : alert.resolvedMs()))
             .toLine()
             .getBytes(UTF_8);
-    this.url = url;
-    this.expr = expr;
+    this.link = link;
     this.validMs = validMs;
   }
 
@@ -74,16 +81,19 @@ final class Notification {
 
   /** About the length of its JSON. */
   long length() {
-    return (long) labels.length + fields.length + url.length() + expr.length();
+    return (long) labels.length
+        + fields.length
+        + link.url.length()
+        + link.expr.length()
+        + link.tenant.length();
   }
 
   void writeTo(ByteArrayOutputStream json) {
-    String link = url + "/graph?g0.expr=" + URLEncoder.encode(expr, UTF_8) + "&g0.tab=1";
     json.writeBytes("{\"labels\":".getBytes(UTF_8));
     json.writeBytes(labels);
     for (byte[] object :
         new byte[][] {
-          fields, new JsonObject().with("generatorURL", link).toLine().getBytes(UTF_8)
+          fields, new JsonObject().with("generatorURL", link.text()).toLine().getBytes(UTF_8)
         }) {
       json.write(',');
       json.write(object, 1, object.length - 2); // without its braces

@@ -4,7 +4,9 @@ import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.notify.Notification.Link;
 import io.rafttsdb.node.rules.state.Alert;
+import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.Labels;
@@ -47,25 +49,26 @@ public final class Notifier implements MetricSource, AutoCloseable {
     this.tenants = tenants;
   }
 
-  public void send(RuleGroup group, List<Alert> alerts, RuleSettings settings, long intervalMs) {
+  public void send(StoredGroup stored, List<Alert> alerts, RuleSettings settings, long intervalMs) {
     if (alerts.isEmpty()) {
       return;
     }
     long validMs = clock.millis() + INTERVALS_VALID * Math.max(intervalMs, Alert.RESEND_MS);
-    Map<String, String> expressions = new HashMap<>();
+    String url = settings.externalUrl().isEmpty() ? ownUrl : settings.externalUrl();
+    RuleGroup group = stored.group();
+    Map<String, Link> links = new HashMap<>();
     List<String> ids = group.ruleIds();
     for (int place = 0; place < ids.size(); place++) {
-      expressions.put(ids.get(place), group.rules().get(place).expr());
+      links.put(ids.get(place), new Link(url, group.rules().get(place).expr(), stored.tenant()));
     }
-    String url = settings.externalUrl().isEmpty() ? ownUrl : settings.externalUrl();
+    Link ofNoRule = new Link(url, "", stored.tenant());
     TenantSettings tenancy = tenants.get();
     List<Notification> notifications = new ArrayList<>();
     for (Alert each : alerts) {
       SortedMap<String, String> labels = labels(each, settings, tenancy);
       if (!labels.isEmpty()) { // else dropped by alert relabeling
-        String expr = expressions.getOrDefault(each.rule(), "");
-        notifications.add(
-            new Notification(tenancy.tenantOf(labels), labels, each, url, expr, validMs));
+        Link link = links.getOrDefault(each.rule(), ofNoRule);
+        notifications.add(new Notification(tenancy.tenantOf(labels), labels, each, link, validMs));
       }
     }
     for (Alertmanager each : present(settings.alertmanagers())) {

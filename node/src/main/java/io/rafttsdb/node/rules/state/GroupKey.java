@@ -1,33 +1,41 @@
 package io.rafttsdb.node.rules.state;
 
-public record GroupKey(String namespace, String name) {
-  private static final String FILLS = "rule-fills/";
-  private static final String ALERTS = "rule-alerts/";
-  static final String SAMPLES = "rule-samples/";
+import java.util.List;
+
+/** Names a rule group. {@code tenant} is empty for the operator's. */
+public record GroupKey(String tenant, String namespace, String name) {
+  /** Of the operator. */
+  public GroupKey(String namespace, String name) {
+    this("", namespace, name);
+  }
+
+  public boolean isOfTenant() {
+    return !tenant.isEmpty();
+  }
 
   public String slotKey() {
-    return RuleStore.SLOTS + RuleStore.encoded(namespace) + "/" + RuleStore.encoded(name);
+    return KeyKind.SLOTS.key(tenant, namespace, name);
   }
 
   String alertsKey() {
-    return ALERTS + RuleStore.encoded(namespace) + "/" + RuleStore.encoded(name);
+    return KeyKind.ALERTS.key(tenant, namespace, name);
   }
 
   String samplesKey() {
-    return SAMPLES + RuleStore.encoded(namespace) + "/" + RuleStore.encoded(name);
+    return KeyKind.SAMPLES.key(tenant, namespace, name);
   }
 
   String fillKey() {
-    return FILLS + RuleStore.encoded(namespace) + "/" + RuleStore.encoded(name);
+    return KeyKind.FILLS.key(tenant, namespace, name);
   }
 
   static GroupKey ofSlot(String key) {
-    String[] parts = key.substring(RuleStore.SLOTS.length()).split("/", -1);
-    return new GroupKey(RuleStore.decoded(parts[0]), RuleStore.decoded(parts[1]));
+    List<String> parts = KeyKind.SLOTS.parts(key);
+    return new GroupKey(parts.get(0), parts.get(1), parts.get(2));
   }
 
   @Override
   public String toString() {
-    return namespace + "/" + name;
+    return namespace + "/" + name + (isOfTenant() ? " of tenant " + tenant : "");
   }
 }

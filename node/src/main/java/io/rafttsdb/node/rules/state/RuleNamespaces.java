@@ -36,15 +36,29 @@ public final class RuleNamespaces {
   private RuleNamespaces() {}
 
   /**
-   * Each namespace's rule file as it is stored, even if this release can't read it.
+   * The rule file of each of the operator's namespaces as it is stored, even if this release can't
+   * read it.
    *
    * @param keyValues gives the first shard's key-values with a prefix
    */
   public static SortedMap<String, String> storedFiles(Function<String, List<KeyValue>> keyValues) {
-    SortedMap<String, String> files = new TreeMap<>();
-    keyValues
-        .apply(RuleStore.RULES)
-        .forEach(each -> files.put(RuleStore.namespaceOf(each), each.value()));
+    return byTenant(keyValues.apply(KeyKind.RULES.prefix(""))).getOrDefault("", new TreeMap<>());
+  }
+
+  /** The same for each tenant that has rules. */
+  public static SortedMap<String, SortedMap<String, String>> storedFilesOfTenants(
+      Function<String, List<KeyValue>> keyValues) {
+    return byTenant(keyValues.apply(KeyKind.RULES.prefixOfAllTenants()));
+  }
+
+  private static SortedMap<String, SortedMap<String, String>> byTenant(List<KeyValue> values) {
+    SortedMap<String, SortedMap<String, String>> files = new TreeMap<>();
+    for (KeyValue each : values) {
+      List<String> names = KeyKind.RULES.parts(each.key());
+      files
+          .computeIfAbsent(names.get(0), _ -> new TreeMap<>())
+          .put(names.get(1), StoredNamespace.file(each));
+    }
     return files;
   }
 

@@ -1,26 +1,27 @@
 package io.rafttsdb.node.rules.state;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.relabel.EarlierReadingWarning;
 import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.OwnedRules.Namespace;
+import io.rafttsdb.node.rules.state.OwnedRules.Size;
 import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
 import io.rafttsdb.storage.api.Transaction.Condition;
 import io.rafttsdb.storage.model.RequestBudget;
-import java.net.URLDecoder;
-import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,13 +36,22 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The cluster's rule groups and their settings, kept in the replicated key-value store. A namespace
- * (a rule file, in Prometheus) is one value: its groups in order, as YAML. Thread-safe.
+ * The rule groups of the operator (whose tenant is empty) and of the tenants, and their settings,
+ * kept in the replicated key-value store. A namespace (a rule file, in Prometheus) is one value:
+ * its groups in order, as YAML. Thread-safe.
  */
 public final class RuleStore implements MetricSource {
 
-  static final String RULES = "rules/";
-  static final String SLOTS = "rule-slots/";
+  /**
+   * Every change of a tenant's rules writes this key, so that one look shows whether any changed.
+   */
+  private static final String CHANGED = "tenant-rules-changed";
+
+  /**
+   * Before the name of a tenant that has rules. Its limits span namespaces, also those that don't
+   * exist yet, so each of its changes has a condition on this key, and writes it.
+   */
+  private static final String GUARDS = "tenant-rule-guards/";
 
   /** This key exists once rule files have seeded the cluster. */
   private static final String FILLED = "rule-files";
@@ -68,25 +78,39 @@ public final class RuleStore implements MetricSource {
 
   private record KnownSettings(List<KeyValue> values, RuleSettings read) {}
 
+  /**
+   * Everybody's rules.
+   *
+   * @param changed the value of {@link #CHANGED} before they were read
+   */
+  private record All(
+      List<KeyValue> changed,
+      OwnedRules ofOperator,
+      Map<String, OwnedRules> ofTenants,
+      List<StoredGroup> groups,
+      Size sizeOfTenants) {
+    Size size() {
+      return ofOperator.size().plus(sizeOfTenants);
+    }
+
+    OwnedRules of(String tenant) {
+      return tenant.isEmpty() ? ofOperator : ofTenants.getOrDefault(tenant, OwnedRules.NONE);
+    }
+  }
+
   private final ClusterStore store;
-  private final long memoryBytesMax;
+  private final RuleLimits limits;
   private final Parsed<Namespace> parsed = new Parsed<>(Namespace::of);
   private final EarlierReadingWarning earlierReading =
       new EarlierReadingWarning(RuleSettings.ALERT_RELABEL_CONFIGS);
 
+  private volatile All known = new All(List.of(), OwnedRules.NONE, Map.of(), List.of(), Size.NONE);
   private volatile KnownSettings settings = new KnownSettings(List.of(), RuleSettings.DEFAULT);
 
   /** {@code memoryBytesMax} limits all parsed rules together, which every node keeps. */
   public RuleStore(ClusterStore store, long memoryBytesMax) {
     this.store = store;
-    this.memoryBytesMax = memoryBytesMax;
-  }
-
-  private record Namespace(List<RuleGroup> groups, long memoryBytes) {
-    static Namespace of(KeyValue stored) {
-      List<RuleGroup> groups = StoredNamespace.groups(stored);
-      return new Namespace(groups, RuleGroup.memoryBytes(groups));
-    }
+    this.limits = new RuleLimits(memoryBytesMax);
   }
 
   /**
@@ -94,14 +118,14 @@ public final class RuleStore implements MetricSource {
    *
    * @param revision the revision of its namespace's value
    */
-  public record StoredGroup(String namespace, RuleGroup group, long revision) {
+  public record StoredGroup(String tenant, String namespace, RuleGroup group, long revision) {
     public GroupKey key() {
-      return new GroupKey(namespace, group.name());
+      return new GroupKey(tenant, namespace, group.name());
     }
 
     /** Holds as long as the group's namespace has not changed. */
     Condition unchanged() {
-      return new Condition(RULES + encoded(namespace), revision);
+      return new Condition(KeyKind.RULES.key(tenant, namespace), revision);
     }
 
     public SlotPlan plan(RuleSettings settings) {
@@ -117,37 +141,78 @@ public final class RuleStore implements MetricSource {
     }
   }
 
-  static String encoded(String name) {
-    return URLEncoder.encode(name, UTF_8);
+  /** A linearizable read of a tenant's groups, by namespace, then in file order. */
+  public List<StoredGroup> read(String tenant) throws StoreUnavailable, InterruptedException {
+    return renewed(tenant, store.read(KeyKind.RULES.prefix(tenant))).groups();
   }
 
-  static String decoded(String name) {
-    return URLDecoder.decode(name, UTF_8);
+  /** A tenant's groups as applied on this node; possibly stale. */
+  public List<StoredGroup> applied(String tenant) {
+    return owned(tenant).groups();
   }
 
-  static String namespaceOf(KeyValue rules) {
-    return decoded(rules.key().substring(RULES.length()));
+  /** Whether the group's namespace is unchanged, as far as this node has applied. */
+  public boolean has(StoredGroup group) {
+    Condition wanted = group.unchanged();
+    return wanted.equals(
+        unchanged(wanted.key(), withKey(wanted.key(), store.applied(wanted.key()))));
   }
 
-  /** A linearizable read of all groups, by namespace, then in file order. */
-  public List<StoredGroup> read() throws StoreUnavailable, InterruptedException {
-    return groups(store.read(RULES));
+  /** Everybody's groups as applied on this node: the same list for as long as none changes. */
+  public List<StoredGroup> appliedOfAll() {
+    return all().groups;
   }
 
-  /** The groups as applied on this node; possibly stale. */
-  public List<StoredGroup> applied() {
-    return groups(store.applied(RULES));
+  /** The groups that may record the same series as a tenant's. The operator's may record any. */
+  public List<StoredGroup> overlapping(String tenant) {
+    return overlappingRules(tenant).stream().flatMap(each -> each.groups().stream()).toList();
   }
 
-  private List<StoredGroup> groups(List<KeyValue> values) {
-    List<StoredGroup> groups = new ArrayList<>();
-    for (KeyValue each : values) {
-      String namespace = namespaceOf(each);
-      for (RuleGroup group : parsed.of(each).groups) {
-        groups.add(new StoredGroup(namespace, group, each.revision()));
-      }
+  private List<OwnedRules> overlappingRules(String tenant) {
+    List<OwnedRules> rules = new ArrayList<>(List.of(owned("")));
+    rules.addAll(tenant.isEmpty() ? all().ofTenants.values() : List.of(owned(tenant)));
+    return rules;
+  }
+
+  private OwnedRules owned(String tenant) {
+    return renewed(tenant, store.applied(KeyKind.RULES.prefix(tenant)));
+  }
+
+  private OwnedRules renewed(String tenant, List<KeyValue> values) {
+    OwnedRules before = known.of(tenant);
+    return before.values().equals(values) ? before : OwnedRules.of(values, parsed);
+  }
+
+  private All all() {
+    All before = known;
+    List<KeyValue> changed = store.applied(CHANGED);
+    OwnedRules ofOperator = owned("");
+    if (changed.equals(before.changed) && ofOperator.values().equals(before.ofOperator.values())) {
+      return before;
     }
-    return groups;
+    Map<String, List<KeyValue>> values = new LinkedHashMap<>();
+    for (KeyValue each : store.applied(KeyKind.RULES.prefixOfAllTenants())) {
+      values
+          .computeIfAbsent(KeyKind.RULES.parts(each.key()).getFirst(), _ -> new ArrayList<>())
+          .add(each);
+    }
+    Map<String, OwnedRules> ofTenants = new HashMap<>();
+    List<StoredGroup> groups = new ArrayList<>(ofOperator.groups());
+    Size size = Size.NONE;
+    for (Map.Entry<String, List<KeyValue>> each : values.entrySet()) {
+      OwnedRules rules = renewed(each.getKey(), each.getValue());
+      ofTenants.put(each.getKey(), rules);
+      groups.addAll(rules.groups());
+      size = size.plus(rules.size());
+    }
+    All present = new All(changed, ofOperator, ofTenants, List.copyOf(groups), size);
+    known = present;
+    return present;
+  }
+
+  /** The settings of tenants as applied on this node. */
+  public TenantSettings tenants() {
+    return TenantSettings.in(store.table().settings());
   }
 
   /**
@@ -155,13 +220,13 @@ public final class RuleStore implements MetricSource {
    */
   public RuleSettings settings() {
     List<KeyValue> values = store.applied(RuleSettings.PREFIX);
-    KnownSettings known = settings;
-    if (!known.values.equals(values)) {
-      known = new KnownSettings(values, RuleSettings.of(values));
-      earlierReading.check(known.read.alertRelabeling());
-      settings = known;
+    KnownSettings last = settings;
+    if (!last.values.equals(values)) {
+      last = new KnownSettings(values, RuleSettings.of(values));
+      earlierReading.check(last.read.alertRelabeling());
+      settings = last;
     }
-    return known.read;
+    return last.read;
   }
 
   /**
@@ -185,10 +250,10 @@ public final class RuleStore implements MetricSource {
     if (own.isEmpty()) {
       return own;
     }
-    for (StoredGroup other : applied()) {
-      if (!other.key().equals(key) && counts.test(other)) {
-        other.group().records().forEach(own::remove);
-      }
+    for (OwnedRules rules : overlappingRules(key.tenant())) {
+      own.removeIf(metric ->
+          rules.recorders().getOrDefault(metric, List.of()).stream()
+              .anyMatch(other -> !other.key().equals(key) && counts.test(other)));
     }
     return own;
   }
@@ -199,32 +264,25 @@ public final class RuleStore implements MetricSource {
   }
 
   /**
+   * A namespace to change.
+   *
+   * @param isRestored whether its rules come from a backup, which may exceed a lowered limit on
+   *     their number
+   */
+  public record Target(String tenant, String namespace, boolean isRestored) {}
+
+  /**
    * Changes the groups of a namespace atomically. {@code edit} gets them by name, in order, and
    * runs again if another change came first.
    *
-   * @throws IllegalArgumentException if the namespace or the store is full, or the rules would take
-   *     too much of the heap
+   * @throws IllegalArgumentException if the namespace or the store is full, or the rules would
+   *     exceed one of the {@link RuleLimits}
    */
-  public void change(String namespace, RequestBudget budget, Consumer<Map<String, RuleGroup>> edit)
+  public void change(Target target, RequestBudget budget, Consumer<Map<String, RuleGroup>> edit)
       throws StoreUnavailable, InterruptedException {
-    String key = RULES + encoded(namespace);
     for (int tries = 0; tries < TRIES_MAX; tries++) {
-      Optional<KeyValue> present = withKey(key, store.read(key));
-      Map<String, RuleGroup> groups = new LinkedHashMap<>();
-      Namespace before = present.map(parsed::of).orElse(new Namespace(List.of(), 0));
-      before.groups.forEach(each -> groups.put(each.name(), each));
-      edit.accept(groups);
-      if (groups.values().stream().anyMatch(StoredNamespace::isUnreadable)) {
-        throw new IllegalArgumentException(
-            "the stored rules of this namespace can't be read; replace or delete all of it");
-      }
-      Condition unchanged =
-          new Condition(key, present.map(KeyValue::revision).orElse(KeyValue.ABSENT));
-      checkGrowth(RuleGroup.memoryBytes(groups.values()) - before.memoryBytes);
       try (ScopedBudget attempt = new ScopedBudget(budget)) {
-        String text = groups.isEmpty() ? null : readable(List.copyOf(groups.values()), attempt);
-        List<Change> changes = List.of(new Change(key, text));
-        if (store.commit(new Transaction(List.of(unchanged), changes, null)).isTaken()) {
+        if (store.commit(transaction(target, attempt, edit)).isTaken()) {
           return;
         }
       }
@@ -233,27 +291,72 @@ public final class RuleStore implements MetricSource {
         "the update kept conflicting with concurrent rule changes; try again");
   }
 
-  /** Rules can always be deleted or shortened, even if the heap has become smaller. */
-  private void checkGrowth(long moreBytes) {
-    if (moreBytes > 0 && memoryBytes() + moreBytes > memoryBytesMax) {
+  private Transaction transaction(
+      Target target, RequestBudget budget, Consumer<Map<String, RuleGroup>> edit)
+      throws StoreUnavailable, InterruptedException {
+    String tenant = target.tenant;
+    String key = KeyKind.RULES.key(tenant, target.namespace);
+    String guardKey = GUARDS + tenant;
+    // First, so that the rules are at least as new as the guard.
+    Condition guard = unchanged(guardKey, withKey(guardKey, store.read(guardKey)));
+    Optional<KeyValue> present = withKey(key, store.applied(key));
+    Namespace before = present.map(parsed::of).orElse(Namespace.NONE);
+    Map<String, RuleGroup> groups = new LinkedHashMap<>();
+    before.groups().forEach(each -> groups.put(each.name(), each));
+    edit.accept(groups);
+    if (groups.values().stream().anyMatch(StoredNamespace::isUnreadable)) {
       throw new IllegalArgumentException(
-          "all rules together would exceed the limit of "
-              + (memoryBytesMax >> 20)
-              + " MiB of this node's heap: delete some rules, or give the nodes more heap (-Xmx)");
+          "the stored rules of this namespace can't be read; replace or delete all of it");
     }
+    All all = all();
+    limits.checkMemory(Size.of(groups.values(), 0).minus(before.size()), all.size());
+    String text = groups.isEmpty() ? null : readable(List.copyOf(groups.values()), budget);
+    if (tenant.isEmpty()) {
+      return new Transaction(
+          List.of(unchanged(key, present)), List.of(new Change(key, text)), null);
+    }
+
+    if (store.clusterVersion() < ClusterVersions.TENANT_RULES) {
+      throw new StoreUnavailable(
+          "not all members support rules of tenants yet: upgrade those that have an older version");
+    }
+    if (!tenants().isOn()) {
+      throw new IllegalArgumentException(
+          "this cluster has no tenants: the setting tenant_label is not set");
+    }
+    groups.values().forEach(RuleLimits::checkInterval);
+    String value = text == null ? null : StoredNamespace.compressed(text);
+    Size more =
+        Size.of(groups.values(), value == null ? 0 : key.length() + value.length())
+            .minus(before.size());
+    Size own = owned(tenant).size();
+    long rulesMax = target.isRestored ? 0 : tenants().rulesMaxOf(tenant);
+    // Fewer rules may compress worse, which must not prevent a delete.
+    if (more.rules() >= 0 || more.memoryBytes() > 0) {
+      limits.checkTenant(tenant, rulesMax, more, own, all.sizeOfTenants);
+    }
+    boolean hasRules = own.plus(more).groups() > 0;
+    return new Transaction(
+        List.of(guard, unchanged(key, present)),
+        List.of(
+            new Change(key, value),
+            new Change(guardKey, hasRules ? "yes" : null),
+            new Change(CHANGED, "yes")),
+        null);
   }
 
-  private long memoryBytes() {
-    return store.applied(RULES).stream().mapToLong(each -> parsed.of(each).memoryBytes).sum();
+  private static Condition unchanged(String key, Optional<KeyValue> present) {
+    return new Condition(key, present.map(KeyValue::revision).orElse(KeyValue.ABSENT));
   }
 
   @Override
   public void collect(MetricSink sink) {
-    sink.gauge("raft_tsdb_rules_bytes", "Memory that the parsed rules take.", memoryBytes());
+    sink.gauge(
+        "raft_tsdb_rules_bytes", "Memory that the parsed rules take.", all().size().memoryBytes());
     sink.gauge(
         "raft_tsdb_rules_bytes_max",
         "Memory that the parsed rules may take before this node refuses to add more.",
-        memoryBytesMax);
+        limits.memoryBytesMax());
   }
 
   /** The text of a namespace; throws a RuleError if its groups together exceed a reader's limit. */
@@ -278,7 +381,7 @@ public final class RuleStore implements MetricSource {
    */
   public boolean fill(SortedMap<String, List<RuleGroup>> namespaces)
       throws StoreUnavailable, InterruptedException {
-    if (!store.read(RULES).isEmpty() || !store.read(FILLED).isEmpty()) {
+    if (!store.read(KeyKind.RULES.prefix("")).isEmpty() || !store.read(FILLED).isEmpty()) {
       return false;
     }
     List<Condition> conditions = new ArrayList<>();
@@ -286,7 +389,7 @@ public final class RuleStore implements MetricSource {
     conditions.add(new Condition(FILLED, KeyValue.ABSENT));
     values.add(new Change(FILLED, "yes"));
     namespaces.forEach((namespace, groups) -> {
-      String key = RULES + encoded(namespace);
+      String key = KeyKind.RULES.key("", namespace);
       conditions.add(new Condition(key, KeyValue.ABSENT));
       values.add(new Change(key, readable(groups, RequestBudget.UNLIMITED)));
     });

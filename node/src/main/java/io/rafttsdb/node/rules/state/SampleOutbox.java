@@ -21,7 +21,10 @@ import java.util.concurrent.ConcurrentMap;
  */
 public final class SampleOutbox {
 
-  /** Characters of all groups, beyond which no more samples wait: a quarter of the store. */
+  /**
+   * Characters of all the operator's groups, beyond which no more samples wait: a quarter of the
+   * store.
+   */
   private static final long WAITING_LENGTH_MAX = 8 << 20;
 
   /** Of a group's stored text, the part that is still to be delivered. */
@@ -29,9 +32,11 @@ public final class SampleOutbox {
 
   private final ClusterStore store;
   private final RuleCounters counters;
+  private final TenantRoom room;
   private final ConcurrentMap<GroupKey, Progress> progress = new ConcurrentHashMap<>();
 
-  public SampleOutbox(ClusterStore store, RuleCounters counters) {
+  public SampleOutbox(ClusterStore store, RuleCounters counters, TenantRoom room) {
+    this.room = room;
     this.store = store;
     this.counters = counters;
   }
@@ -85,7 +90,7 @@ public final class SampleOutbox {
     Delivery delivery = new Delivery();
     delivery.add(before.waiting);
     if (hasWaiting(key) && delivery.refusals().leaveHoles()) {
-      counters.resultsRefused.add(delivery.refusals().samples());
+      counters.of(key).resultsRefused.add(delivery.refusals().samples());
     }
     String waiting = delivery.isOverfull() ? before.waiting : delivery.waiting();
     note(key, before.stored, waiting);
@@ -102,12 +107,20 @@ public final class SampleOutbox {
 
   /** Whether the group may store this text in place of its present one. */
   boolean hasRoom(GroupKey key, String text) {
+    long more = (long) text.length() - stored(key).length();
     return text.length() <= KeyValue.VALUE_LENGTH_MAX
-        && storedLength() - stored(key).length() + text.length() <= WAITING_LENGTH_MAX;
+        && (key.isOfTenant()
+            ? room.takesSamples(key.tenant(), more)
+            : storedLength(KeyKind.SAMPLES.prefix("")) + more <= WAITING_LENGTH_MAX);
   }
 
   public long storedLength() {
-    return store.applied(GroupKey.SAMPLES).stream().mapToLong(each -> each.value().length()).sum();
+    return storedLength(KeyKind.SAMPLES.prefix(""))
+        + storedLength(KeyKind.SAMPLES.prefixOfAllTenants());
+  }
+
+  private long storedLength(String prefix) {
+    return store.applied(prefix).stream().mapToLong(each -> each.value().length()).sum();
   }
 
   /** Forgets all other groups. */

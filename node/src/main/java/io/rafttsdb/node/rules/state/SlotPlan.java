@@ -26,10 +26,13 @@ public record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchU
   /** While a backlog arrives, a long interval must not put off the alerts that it brings. */
   private static final long BACKLOG_INTERVAL_MS = 30_000;
 
+  static final long TENANT_INTERVAL_MIN_MS = 10_000;
+
   static SlotPlan of(GroupKey key, RuleGroup group, RuleSettings settings) {
+    long intervalMs = group.intervalMs() == 0 ? settings.interval().toMillis() : group.intervalMs();
     return new SlotPlan(
         key,
-        group.intervalMs() == 0 ? settings.interval().toMillis() : group.intervalMs(),
+        key.isOfTenant() ? Math.max(intervalMs, TENANT_INTERVAL_MIN_MS) : intervalMs,
         group.queryOffsetMs() < 0 ? settings.queryOffset().toMillis() : group.queryOffsetMs(),
         settings.catchUp().toMillis());
   }
@@ -114,8 +117,8 @@ public record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchU
 
   /** The times at which the cluster evaluates a group of a namespace. */
   public static RuleGroup.SampleTimes sampleTimes(
-      RuleGroup group, String namespace, RuleSettings settings, long nowMs) {
-    SlotPlan plan = of(new GroupKey(namespace, group.name()), group, settings);
+      RuleGroup group, String tenant, String namespace, RuleSettings settings, long nowMs) {
+    SlotPlan plan = of(new GroupKey(tenant, namespace, group.name()), group, settings);
     return new RuleGroup.SampleTimes(plan.sampleMs(plan.lastMs(nowMs)), plan.intervalMs());
   }
 }

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,8 +63,10 @@ public final class SlotStore {
   private final ConcurrentMap<GroupKey, Refused> refused = new ConcurrentHashMap<>();
 
   private final SampleOutbox outbox;
+  private final TenantRoom room;
 
-  public SlotStore(ClusterStore store, SampleOutbox outbox) {
+  public SlotStore(ClusterStore store, SampleOutbox outbox, TenantRoom room) {
+    this.room = room;
     this.store = store;
     this.outbox = outbox;
   }
@@ -85,13 +88,25 @@ public final class SlotStore {
     return outbox;
   }
 
-  /** The last slot of each group, as this node knows it. */
-  public Map<GroupKey, Slot> slots() {
+  /** The last slot of each group of a tenant, as this node knows it. */
+  public Map<GroupKey, Slot> slots(String tenant) {
+    return slots(List.of(KeyKind.SLOTS.prefix(tenant)), key -> key.tenant().equals(tenant));
+  }
+
+  public Map<GroupKey, Slot> slotsOfAll() {
+    return slots(List.of(KeyKind.SLOTS.prefix(""), KeyKind.SLOTS.prefixOfAllTenants()), _ -> true);
+  }
+
+  private Map<GroupKey, Slot> slots(List<String> prefixes, Predicate<GroupKey> takes) {
     Map<GroupKey, Slot> all = new HashMap<>();
-    for (KeyValue each : store.applied(RuleStore.SLOTS)) {
-      all.put(GroupKey.ofSlot(each.key()), parsed.of(each));
+    for (String prefix : prefixes) {
+      store.applied(prefix).forEach(each -> all.put(GroupKey.ofSlot(each.key()), parsed.of(each)));
     }
-    refused.forEach((key, own) -> all.put(key, later(all.get(key), own)));
+    refused.forEach((key, own) -> {
+      if (takes.test(key)) {
+        all.put(key, later(all.get(key), own));
+      }
+    });
     return all;
   }
 
@@ -129,6 +144,13 @@ public final class SlotStore {
 
   private StoredAlerts storedAlerts(GroupKey key) {
     return StoredAlerts.read(key.alertsKey(), store.applied(key.alertsKey()));
+  }
+
+  /** The alerts as the group can store them; a tenant's have only its share of the store. */
+  public StoredAlerts toStore(GroupKey key, List<Alert> alerts) throws StoredAlerts.TooLarge {
+    return key.isOfTenant() && !alerts.isEmpty()
+        ? StoredAlerts.within(alerts, room.alertsLengthMax(key.tenant(), storedAlerts(key)))
+        : StoredAlerts.of(alerts, hasSecondFormat());
   }
 
   /** Whether all members can read the state that came with cluster version 8. */
@@ -207,7 +229,8 @@ public final class SlotStore {
       Commit commit, Evaluated evaluated, @Nullable SampleBatch ofFirstShard, ShardedSamples others)
       throws StoreUnavailable, InterruptedException {
     String text = others.textAfter(evaluated.waiting);
-    if (!evaluated.waiting.isEmpty() && !outbox.hasRoom(commit.key, text)) {
+    if ((commit.key.isOfTenant() || !evaluated.waiting.isEmpty())
+        && !outbox.hasRoom(commit.key, text)) {
       return commitWithoutSamples(commit, evaluated);
     }
     Committed committed;
@@ -330,7 +353,7 @@ public final class SlotStore {
   /** Returns once the cluster has shown that it can commit, and this node has its state. */
   public void confirm() throws StoreUnavailable, InterruptedException {
     store.probe();
-    var _ = store.read(RuleStore.SLOTS);
+    var _ = store.read(KeyKind.SLOTS.prefix(""));
   }
 
   private @Nullable Done commitOnlyError(
@@ -361,8 +384,11 @@ public final class SlotStore {
 
   private synchronized void keep(GroupKey key, GroupStatus status, StoredAlerts alerts) {
     Refused earlier = refused.get(key);
-    long others =
-        refused.values().stream().mapToLong(Refused::length).sum()
+    long others = // tenants must not use up the operator's
+        refused.entrySet().stream()
+                .filter(each -> each.getKey().isOfTenant() == key.isOfTenant())
+                .mapToLong(each -> each.getValue().length())
+                .sum()
             - (earlier == null ? 0 : earlier.length());
     boolean fits = others + alerts.length() <= REFUSED_LENGTH_MAX;
     refused.put(key, new Refused(status, fits ? alerts : null));

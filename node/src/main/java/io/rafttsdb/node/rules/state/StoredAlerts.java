@@ -72,12 +72,22 @@ public record StoredAlerts(String first, String rest) {
 
   /** {@code mayCompress} is false while members of release 0.1.0 may read the alerts. */
   public static StoredAlerts of(List<Alert> alerts, boolean mayCompress) throws TooLarge {
+    return of(alerts, mayCompress ? COMPRESSED_FROM : Long.MAX_VALUE, COMPRESSED_LENGTH_MAX);
+  }
+
+  /** For a group that has less room than usual, and so compresses that much earlier. */
+  static StoredAlerts within(List<Alert> alerts, int lengthMax) throws TooLarge {
+    return of(alerts, (long) COMPRESSED_FROM * lengthMax / COMPRESSED_LENGTH_MAX, lengthMax);
+  }
+
+  private static StoredAlerts of(List<Alert> alerts, long compressedFrom, int lengthMax)
+      throws TooLarge {
     if (alerts.isEmpty()) {
       return NONE;
     }
     long length = alerts.stream().mapToLong(Alert::storedLength).sum();
-    if (mayCompress && length > COMPRESSED_FROM) {
-      return compressed(alerts);
+    if (length > compressedFrom) {
+      return compressed(alerts, lengthMax);
     }
     if (length > PLAIN_LENGTH_MAX) {
       throw new TooLarge((double) PLAIN_LENGTH_MAX / length);
@@ -89,21 +99,21 @@ public record StoredAlerts(String first, String rest) {
         "");
   }
 
-  private static StoredAlerts compressed(List<Alert> alerts) throws TooLarge {
+  private static StoredAlerts compressed(List<Alert> alerts, int lengthMax) throws TooLarge {
     long size = alerts.stream().mapToLong(Alert::size).sum();
     long writtenSize = 0;
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     text.writeBytes((COMPRESSED + size + " ").getBytes(UTF_8));
     try (OutputStream lines = new GZIPOutputStream(Base64.getEncoder().wrap(text))) {
-      for (int i = 0; i < alerts.size() && text.size() <= COMPRESSED_LENGTH_MAX; i++) {
+      for (int i = 0; i < alerts.size() && text.size() <= lengthMax; i++) {
         lines.write((alerts.get(i).json().toLine() + "\n").getBytes(UTF_8));
         writtenSize += alerts.get(i).size();
       }
     } catch (IOException e) {
       throw new UncheckedIOException("internal error while encoding alerts", e);
     }
-    if (text.size() > COMPRESSED_LENGTH_MAX) {
-      throw new TooLarge((double) writtenSize / size * COMPRESSED_LENGTH_MAX / text.size());
+    if (text.size() > lengthMax) {
+      throw new TooLarge((double) writtenSize / size * lengthMax / text.size());
     }
     String all = text.toString(UTF_8);
     int cut = Math.min(all.length(), KeyValue.VALUE_LENGTH_MAX);

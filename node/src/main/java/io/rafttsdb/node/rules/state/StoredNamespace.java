@@ -1,13 +1,24 @@
 package io.rafttsdb.node.rules.state;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.node.rules.file.Rule;
 import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.file.RuleFile.RuleError;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.model.RequestBudget;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.Base64;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,12 +38,49 @@ public final class StoredNamespace {
 
   private static final long INTERVAL_MS = 5000;
 
+  private static final String COMPRESSED = "gzip ";
+
+  /** A character takes up to three bytes. */
+  private static final int FILE_BYTES_MAX = 3 * KeyValue.VALUE_LENGTH_MAX;
+
   private StoredNamespace() {}
+
+  /** The value for a tenant's rule file: compressed, unless that would be longer. */
+  static String compressed(String file) {
+    ByteArrayOutputStream data = new ByteArrayOutputStream();
+    try (OutputStream out = new GZIPOutputStream(Base64.getEncoder().wrap(data))) {
+      out.write(file.getBytes(UTF_8));
+    } catch (IOException e) {
+      throw new UncheckedIOException("internal error while compressing rules", e);
+    }
+    return COMPRESSED.length() + data.size() < file.length()
+        ? COMPRESSED + data.toString(UTF_8)
+        : file;
+  }
+
+  /**
+   * The rule file in a value. One that can't be decompressed is returned as it is, and won't parse.
+   */
+  static String file(KeyValue stored) {
+    String value = stored.value();
+    if (!value.startsWith(COMPRESSED)) {
+      return value;
+    }
+    try (InputStream in =
+        new GZIPInputStream(
+            new ByteArrayInputStream(
+                Base64.getDecoder().decode(value.substring(COMPRESSED.length()))))) {
+      return new String(in.readNBytes(FILE_BYTES_MAX), UTF_8);
+    } catch (IOException | IllegalArgumentException e) {
+      log.error("{} can't be decompressed: {}", stored.key(), e.getMessage());
+      return value;
+    }
+  }
 
   static List<RuleGroup> groups(KeyValue stored) {
     try {
       // It was read within a budget before it was stored, and no refusal could help now.
-      return RuleFile.parseStored(stored.value(), RequestBudget.UNLIMITED);
+      return RuleFile.parseStored(file(stored), RequestBudget.UNLIMITED);
     } catch (RuleError e) {
       log.error(
           "{} can't be read and is not evaluated; replace or delete the namespace: {}",

@@ -94,7 +94,8 @@ final class AlertmanagerTest {
         .mapToObj(pod -> {
           SortedMap<String, String> labels = new TreeMap<>(Map.of("pod", pod + ""));
           Alert alert = Alert.pending("r", labels, new TreeMap<>(Map.of("a", text)), 1, 0);
-          return new Notification(tenant, labels, alert, "http://node", "up == 0", 1000);
+          return new Notification(
+              tenant, labels, alert, new Notification.Link("http://node", "up == 0", ""), 1000);
         })
         .toList();
   }

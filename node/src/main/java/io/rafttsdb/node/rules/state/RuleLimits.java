@@ -1,0 +1,90 @@
+package io.rafttsdb.node.rules.state;
+
+import io.rafttsdb.node.admission.PerTenant;
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.OwnedRules.Size;
+import io.rafttsdb.promql.ast.DurationText;
+
+/**
+ * Refuses changes of rules with an IllegalArgumentException. Only growth is refused, so rules can
+ * always be deleted or shortened, even if a limit or the heap has become smaller.
+ *
+ * @param memoryBytesMax for all parsed rules together, which every node keeps
+ */
+record RuleLimits(long memoryBytesMax) {
+  /** A group usually takes up to four of the store's 100,000 keys. */
+  private static final int GROUPS_OF_TENANTS_MAX = 20_000;
+
+  /** Tenants leave one part in this many of the memory to the operator's rules. */
+  private static final int OPERATOR_SHARE = 8;
+
+  void checkMemory(Size more, Size all) {
+    if (exceeds(more.memoryBytes(), all.memoryBytes(), memoryBytesMax)) {
+      throw new IllegalArgumentException(
+          "all rules together would exceed the limit of "
+              + (memoryBytesMax >> 20)
+              + " MiB of this node's heap: delete some rules, or give the nodes more heap (-Xmx)");
+    }
+  }
+
+  static void checkInterval(RuleGroup group) {
+    if (group.intervalMs() != 0 && group.intervalMs() < SlotPlan.TENANT_INTERVAL_MIN_MS) {
+      throw new IllegalArgumentException(
+          "group \""
+              + group.name()
+              + "\" has an interval of "
+              + DurationText.format(group.intervalMs())
+              + ", and a tenant's must be at least "
+              + DurationText.format(SlotPlan.TENANT_INTERVAL_MIN_MS)
+              + ": raise it");
+    }
+  }
+
+  /** {@code rulesMax} is 0 for no limit. */
+  void checkTenant(String tenant, long rulesMax, Size more, Size own, Size ofTenants) {
+    if (rulesMax > 0 && exceeds(more.rules(), own.rules(), rulesMax)) {
+      throw new IllegalArgumentException(
+          "tenant "
+              + tenant
+              + " would have "
+              + (own.rules() + more.rules())
+              + " rules, and may have "
+              + rulesMax
+              + ": delete some, or ask the operator to raise max_rules_per_tenant."
+              + tenant);
+    }
+    if (exceeds(more.length(), own.length(), TenantRoom.RULES_LENGTH_MAX)) {
+      throw new IllegalArgumentException(
+          "the rules of tenant "
+              + tenant
+              + " would exceed its share of the store, "
+              + TenantRoom.RULES_LENGTH_MAX
+              + " characters after compression: delete or shorten some");
+    }
+    if (exceeds(more.length(), ofTenants.length(), TenantRoom.ALL_RULES_LENGTH_MAX)
+        || exceeds(more.groups(), ofTenants.groups(), GROUPS_OF_TENANTS_MAX)) {
+      throw new IllegalArgumentException(
+          "the rules of all tenants together would exceed "
+              + GROUPS_OF_TENANTS_MAX
+              + " groups or "
+              + TenantRoom.ALL_RULES_LENGTH_MAX
+              + " characters after compression: delete some, or merge groups");
+    }
+    if (exceeds(more.memoryBytes(), own.memoryBytes(), memoryBytesMax / PerTenant.SHARE)
+        || exceeds(
+            more.memoryBytes(),
+            ofTenants.memoryBytes(),
+            memoryBytesMax - memoryBytesMax / OPERATOR_SHARE)) {
+      throw new IllegalArgumentException(
+          "the rules of tenant "
+              + tenant
+              + " would exceed what tenants may take of the "
+              + (memoryBytesMax >> 20)
+              + " MiB that this node has for rules: delete some, or ask the operator for more heap (-Xmx)");
+    }
+  }
+
+  private static boolean exceeds(long more, long present, long max) {
+    return more > 0 && present + more > max;
+  }
+}
