@@ -300,7 +300,7 @@ public final class Node implements AutoCloseable {
     this.replicaReports = new ReplicaReports(table, disk, head, config.zone());
     this.tenants =
         new TenantUsage(
-            new HttpMetrics(instruments), () -> TenantSettings.in(table.settings()).label(), clock);
+            new HttpMetrics(instruments), () -> TenantSettings.in(table.settings()), clock);
     queries.usage().reportTo(tenants::queried);
     this.senders = new Senders(tenants, instruments, clock);
     this.vitals = new VitalsRecorder(config.name(), table, senders, queries.usage(), disk, clock);

@@ -7,8 +7,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.node.http.GrpcClient;
 import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.ingest.otlp.OtlpEndpoint;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
 import io.rafttsdb.storage.api.TenantSettings;
@@ -24,9 +26,14 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -43,6 +50,7 @@ final class TenantIsolationTest {
   private static final long NOW_S = System.currentTimeMillis() / 1000;
   private static final String ALL = URLEncoder.encode("{__name__=~\".+\"}", UTF_8);
   private static final String TEXT = "/api/v1/import/prometheus";
+  private static final String SETTINGS = "/api/v1/cluster/settings";
   private static final String DELETE = "/api/v1/admin/tsdb/delete_series";
 
   /** Enough for each route to answer with all that it has. */
@@ -408,6 +416,142 @@ final class TenantIsolationTest {
     assertThat(new Client(admin, "l").post(TEXT, "m{a=\"" + "a".repeat(9000) + "\"} 1\n"))
         .startsWith("400")
         .contains(TenantSettings.LABEL_BYTES_MAX);
+  }
+
+  @Test
+  void matchingIgnoresTheLabelAlsoInShardsAndInTheCache() throws Exception {
+    Client client = new Client(admin, "m");
+    store(client, "matched");
+    String query =
+        URLEncoder.encode(
+            "sum without (n) (shared_total) / count by (owner) (shared_total)", UTF_8);
+    String range =
+        "/api/v1/query_range?step=1&start=%d&end=%d&query=%s".formatted(NOW_S, NOW_S + 5, query);
+    for (String path : List.of("/api/v1/query?time=" + NOW_S + "&query=" + query, range, range)) {
+      assertThat(client.get(path)).contains("{\"owner\":\"matched\",\"tenant\":\"m\"}", ",\"1\"]");
+      assertThat(new Client(admin, "").get(path)).contains("\"result\":[]");
+    }
+  }
+
+  @Test
+  void aTenantBeyondItsRateMustRetryInEveryProtocol() throws Exception {
+    Client fast = new Client(admin, "fast");
+    operate(SETTINGS + "?max_sample_rate_per_tenant.fast=1");
+    String batch =
+        IntStream.range(0, 5000)
+            .mapToObj(i -> "m 1 " + (NOW_S * 1000 - 5000 + i) + "\n")
+            .collect(Collectors.joining());
+    await().atMost(NodesInProcess.LIMIT).until(() -> fast.post(TEXT, batch).startsWith("204"));
+    long unavailable = counter("raft_tsdb_write_requests_total{status=\"503\"}");
+
+    List<String> paths =
+        List.of(TEXT, "/api/v1/write", "/otlp/v1/metrics", "/write", "/api/v2/write");
+    for (String path : paths) {
+      assertThat(fast.post(path, "never read"))
+          .as(path)
+          .startsWith("503 tenant fast sends this node")
+          .contains("max_sample_rate_per_tenant is 1");
+    }
+    try (GrpcClient grpc =
+        GrpcClient.secured(http.sslContext(), nodes.uri(EMPTY_NODE, "/").getPort())) {
+      assertThat(
+              grpc.call(
+                  OtlpEndpoint.GRPC_METHOD,
+                  GrpcClient.framed(new byte[0]),
+                  "authorization",
+                  "Bearer " + admin,
+                  "x-scope-orgid",
+                  "fast"))
+          .startsWith("UNAVAILABLE tenant fast sends this node");
+    }
+    assertThat(counter("raft_tsdb_received_writes_refused_total{reason=\"rate_limit\"}"))
+        .isEqualTo(paths.size() + 1);
+    assertThat(counter("raft_tsdb_write_requests_total{status=\"503\"}")).isEqualTo(unavailable);
+    assertThat(fast.get("/api/v1/query?query=m")).startsWith("200");
+    assertThat(new Client(admin, "slow").post(TEXT, "m 1\n")).startsWith("204");
+
+    // The leaders have not counted what was forwarded to them, and do not refuse what is.
+    for (int node = 0; node < EMPTY_NODE; node++) {
+      assertThat(
+              nodes
+                  .post(node, TEXT, batch.getBytes(UTF_8), TenantCheck.HEADER, "fast")
+                  .statusCode())
+          .isEqualTo(204);
+    }
+    operate(SETTINGS + "?max_sample_rate_per_tenant.fast=");
+    assertThat(fast.post(TEXT, "other 1\n")).startsWith("204");
+  }
+
+  private static long counter(String series) throws Exception {
+    return new Client(admin, "")
+        .get("/metrics")
+        .lines()
+        .filter(line -> line.startsWith(series + " "))
+        .mapToLong(line -> (long) Double.parseDouble(line.substring(series.length())))
+        .sum();
+  }
+
+  @Test
+  void everyReadOfSamplesHasTheTenantsLimit() throws Exception {
+    Client client = new Client(admin, "q");
+    store(client, "queried");
+    ProtoWriter matcher =
+        new ProtoWriter().varint(0x08, 0).field(0x12, "owner").field(0x1a, "queried");
+    ProtoWriter ofSamples =
+        new ProtoWriter()
+            .field(0x0a, new ProtoWriter().varint(0x10, Long.MAX_VALUE).field(0x1a, matcher));
+    byte[] plainRead = new Snappy().compress(ofSamples.bytes(), ofSamples.length());
+    String range = "/api/v1/query_range?query=%s&step=1&start=%d&end=%d";
+    List<Callable<String>> reads =
+        List.of(
+            () -> client.get("/api/v1/query?query=" + ALL + "&time=" + NOW_S),
+            () -> client.get("/api/v1/query_trace?query=" + ALL + "&time=" + NOW_S),
+            () -> client.get(range.formatted(ALL, NOW_S, NOW_S + 5)),
+            () -> client.get(range.formatted(ALL, NOW_S, NOW_S + 50)),
+            () -> client.get("/federate?match[]=fresh"),
+            () -> client.ask("POST", "/api/v1/read", plainRead, "application/x-protobuf"),
+            () -> client.ask("POST", "/api/v1/read", remoteRead(), "application/x-protobuf"));
+    assertThat(
+            client.post(
+                TEXT,
+                IntStream.range(0, 11)
+                    .mapToObj(i -> "fresh{n=\"" + i + "\"} 1\n")
+                    .collect(Collectors.joining())))
+        .startsWith("204");
+    for (String limit : List.of("none", "10", "5000")) {
+      operate(SETTINGS + "?max_query_samples_per_tenant.q=" + limit);
+      for (Callable<String> read : reads) {
+        if (limit.equals("10")) {
+          assertThat(read.call())
+              .startsWith("422")
+              .contains("max_query_samples_per_tenant is 10 for tenant q");
+        } else {
+          assertThat(read.call()).startsWith("200");
+        }
+      }
+      assertThat(new Client(ofX, "").get("/api/v1/query?query=" + ALL)).startsWith("200");
+    }
+
+    // A panel that grows a little each time fails where it would without the cache.
+    operate(SETTINGS + "?max_query_samples_per_tenant.q=500");
+    Set<String> statuses = new HashSet<>();
+    for (int steps = 5; steps < 60; steps += 5) {
+      String panel = range.formatted("shared_total", NOW_S, NOW_S + steps);
+      String status = client.get(panel + "&stats=all").substring(0, 3); // never cached
+      assertThat(client.get(panel)).startsWith(status);
+      statuses.add(status);
+    }
+    assertThat(statuses).containsExactlyInAnyOrder("200", "422");
+  }
+
+  @Test
+  void concurrentOverridesAllStay() throws Exception {
+    List<String> names = IntStream.range(0, 6).mapToObj(i -> "max_rules_per_tenant.c" + i).toList();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      names.forEach(name -> threads.execute(() -> operate(SETTINGS + "?" + name + "=7")));
+    }
+    assertThat(new Client(admin, "").get(SETTINGS))
+        .contains(names.stream().map(name -> '"' + name + "\" : \"7\"").toList());
   }
 
   @Test

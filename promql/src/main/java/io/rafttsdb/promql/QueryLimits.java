@@ -37,6 +37,11 @@ public record QueryLimits(
     this(samplesMax, timeout, lookback, Duration.ofMinutes(1));
   }
 
+  /** With the lower of the two limits on samples. */
+  public QueryLimits withAtMost(long samples) {
+    return new QueryLimits(Math.min(samplesMax, samples), timeout, lookback, subqueryStep);
+  }
+
   public QueryLimits withTimeout(Duration timeout) {
     return new QueryLimits(samplesMax, timeout, lookback, subqueryStep);
   }

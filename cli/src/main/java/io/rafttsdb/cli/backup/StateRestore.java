@@ -26,6 +26,7 @@ import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.PromotedAttributes;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantLimit;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.SharedMetadata;
@@ -41,7 +42,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +62,9 @@ final class StateRestore {
 
   /** At 16 KiB for the largest family, a request stays below the size of a log entry. */
   private static final int FAMILIES_PER_REQUEST = 200;
+
+  /** Each tenant may have limits of its own, and a follower passes them on in a URL. */
+  private static final int SETTINGS_PER_REQUEST = 500;
 
   private final ClusterOptions cluster;
   private final BackupState state;
@@ -136,6 +139,10 @@ final class StateRestore {
 
   /** A release without the ignored attributes would accept a *, and promote nothing. */
   private boolean isKnown(String name) {
+    TenantLimit limit = TenantLimit.overriddenBy(name);
+    if (limit != null) {
+      return present.containsKey(limit.setting());
+    }
     boolean isWildcard =
         name.equals(ProtocolSettings.PROMOTED_ATTRIBUTES)
             && wanted.getOrDefault(name, "").contains(PromotedAttributes.WILDCARD);
@@ -189,18 +196,20 @@ final class StateRestore {
   }
 
   private void set(Map<String, String> changes) throws IOException, InterruptedException {
-    if (changes.isEmpty()) {
-      return;
-    }
-    String form =
+    List<String> pairs =
         changes.entrySet().stream()
             .map(each -> each.getKey() + "=" + ClusterOptions.escaped(each.getValue()))
-            .collect(Collectors.joining("&"));
-    send(
-        cluster
-            .request("POST", ClusterOptions.SETTINGS)
-            .contentType("application/x-www-form-urlencoded")
-            .body(BodyPublishers.ofString(form, UTF_8)));
+            .toList();
+    for (int from = 0; from < pairs.size(); from += SETTINGS_PER_REQUEST) {
+      String form =
+          String.join(
+              "&", pairs.subList(from, Math.min(pairs.size(), from + SETTINGS_PER_REQUEST)));
+      send(
+          cluster
+              .request("POST", ClusterOptions.SETTINGS)
+              .contentType("application/x-www-form-urlencoded")
+              .body(BodyPublishers.ofString(form, UTF_8)));
+    }
     changes.forEach((name, value) ->
         cluster.say(
             "setting "

@@ -35,12 +35,14 @@ import picocli.CommandLine.Parameters;
     description = {
       "Shows the cluster-wide settings, or changes some of them on all nodes. See docs/settings.md.",
       "A lower retention_time or retention_size deletes samples within seconds. 6m is six minutes, not months.",
-      "Give retention_filter once for each filter. A call replaces the whole list, and an empty value clears it."
+      "Give retention_filter once for each filter. A call replaces the whole list, and an empty value clears it.",
+      "NAME.TENANT=VALUE gives one tenant its own limit on series, rules, write rate or query size. An empty value removes it."
     },
     modelTransformer = SettingsCommand.ListedNames.class,
     footer = {
       "  raft-tsdb settings",
       "  raft-tsdb settings retention_time=30d retention_size=none",
+      "  raft-tsdb settings max_series_per_tenant.shop=500000",
       "  raft-tsdb settings retention_filter='{env=\"dev\"}:7d'"
     })
 public final class SettingsCommand implements Callable<Integer> {

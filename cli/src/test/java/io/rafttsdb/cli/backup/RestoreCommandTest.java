@@ -545,6 +545,9 @@ final class RestoreCommandTest {
         "tenant_label=team",
         "max_series_per_tenant=50",
         "max_series_overrides=y=70, z=none",
+        "max_rules_per_tenant=20",
+        "max_rules_per_tenant.x=none",
+        "max_query_samples_per_tenant.y=5000",
         "max_tenants=9",
         "max_exemplars_per_tenant=77",
         "max_tenant_label_bytes=999");

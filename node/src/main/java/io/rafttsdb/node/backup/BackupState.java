@@ -6,10 +6,12 @@ import io.rafttsdb.node.settings.Setting;
 import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.PromotedAttributes;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantLimit;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
@@ -71,6 +73,16 @@ public record BackupState(
       // An earlier release would report these as not restored.
       if (promoted.equals(PromotedAttributes.only(promoted.names()))) {
         texts.remove(ProtocolSettings.IGNORED_ATTRIBUTES);
+      }
+      for (TenantLimit limit : TenantLimit.values()) {
+        if (limit.version() > ClusterVersions.TENANTS
+            && settings
+                .ingest()
+                .tenants()
+                .allowance(limit)
+                .equals(TenantSettings.NONE.allowance(limit))) {
+          texts.remove(limit.setting());
+        }
       }
       if (settings.ingest().tenants().equals(TenantSettings.NONE)) {
         SettingsTable.names(Setting.Topic.TENANTS).forEach(texts::remove);

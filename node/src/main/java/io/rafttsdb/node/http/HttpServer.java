@@ -298,6 +298,11 @@ public final class HttpServer implements AutoCloseable {
      */
     default void wrote(Write write) {}
 
+    /** Why a tenant must wait with its next write; empty if it need not. Never blocks. */
+    default String throttling(String tenant) {
+      return "";
+    }
+
     /** {@code samples} counts those that were not refused. */
     record Write(
         Caller caller, String path, int status, long nanos, long samples, WriteReceipt receipt) {}

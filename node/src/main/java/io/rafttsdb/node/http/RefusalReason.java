@@ -18,7 +18,7 @@ public enum RefusalReason {
       "Drop or delete the metric that has grown, or raise the setting max_global_series_per_user."),
   METRIC_LIMIT("Drop or delete this metric, or raise the setting max_global_series_per_metric."),
   TENANT_LIMIT(
-      "Drop or delete the metric that has grown, which `raft-tsdb tenants NAME` shows, or raise the setting max_series_per_tenant or max_series_overrides."),
+      "Drop or delete the metric that has grown, which `raft-tsdb tenants NAME` shows, or raise the setting max_series_per_tenant, for this tenant or for all."),
   TOO_MANY_TENANTS("Check the tenant's name at the sender, or raise the setting max_tenants."),
   HEAD_FULL("Drop the metric that has grown, or give the nodes more heap."),
   INVALID("Correct what the example names at the sender."),
@@ -30,7 +30,9 @@ public enum RefusalReason {
   FORBIDDEN("Give the user the role send, and the tenant that it names, if any."),
   TOO_LARGE("Make the sender's batches smaller."),
   MALFORMED("Check the sender's URL, protocol and compression."),
-  UNAVAILABLE("The sender should retry. If this goes on, see `raft-tsdb overview`.");
+  UNAVAILABLE("The sender should retry. If this goes on, see `raft-tsdb overview`."),
+  RATE_LIMIT(
+      "The sender should retry, and falls behind while this goes on. Send fewer samples, or raise the setting max_sample_rate_per_tenant, for this tenant or for all.");
 
   private final String remedy;
 

@@ -114,9 +114,13 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     pass = user;
   }
 
-  /** The node that forwards a write counts it. */
+  /** The node that forwards a write counts it, and limits its rate. */
+  private boolean isWriteOfClient() {
+    return isWrite && !PeerFilter.isOfNode(head.headers());
+  }
+
   void countWrite(HttpReply reply) {
-    if (!isWrite || PeerFilter.isOfNode(head.headers())) {
+    if (!isWriteOfClient()) {
       return;
     }
     WriteReceipt outcome = receipt == null ? new WriteReceipt() : receipt;
@@ -157,6 +161,12 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     isAudited = needed.isAdministrative() && !PeerFilter.isOfNode(head.headers());
     String tenant = tenant();
     if (!tenant.isEmpty()) {
+      String throttling = isWriteOfClient() ? server.listener.throttling(tenant) : "";
+      if (!throttling.isEmpty()) {
+        receipt = new WriteReceipt();
+        receipt.refuse(RefusalReason.RATE_LIMIT, 1, throttling);
+        return new Refusal(503, throttling); // not 429, on which Prometheus drops the batch
+      }
       PerTenant<HttpServer.InFlight>.Lease lease = server.tenants.lease(tenant);
       if (!lease.limiter().requests().tryAcquire()) {
         lease.close();

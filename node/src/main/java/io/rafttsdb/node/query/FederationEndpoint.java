@@ -96,6 +96,7 @@ record FederationEndpoint(PromQl engine, Reads reads, InstantSource clock) {
       samples = newest(captured.select(selections), budget);
       indexes = captured.indexes();
     }
+    read.quota().take(samples.size());
     if (!isAnyNameRead) {
       removeRepeats(samples, budget);
     }

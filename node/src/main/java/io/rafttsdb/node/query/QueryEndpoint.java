@@ -16,12 +16,14 @@ import io.rafttsdb.node.query.Reads.Read;
 import io.rafttsdb.node.query.ShardedStorage.Querier;
 import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.node.usage.QueryReport;
+import io.rafttsdb.promql.ImpliedLabel;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -84,9 +86,18 @@ record QueryEndpoint(
       return startMs + step * stepMs;
     }
 
-    Query withSubqueryStep(Duration step) {
-      return new Query(text, expr, startMs, endMs, stepMs, within.withSubqueryStep(step), label);
+    /** With the cluster's settings, which are known once the read has waited for the log. */
+    Query settled(Duration subqueryStep, SampleQuota quota) {
+      QueryLimits limits = within.withSubqueryStep(subqueryStep).withAtMost(quota.max());
+      return new Query(text, expr, startMs, endMs, stepMs, limits, label);
     }
+  }
+
+  private Expr parsed(String text, @Nullable UserLabel label, RequestBudget budget) {
+    Expr expr = engine.parse(text, budget);
+    return label == null || !label.isTenant()
+        ? expr
+        : ImpliedLabel.ignoredIn(expr, label.name(), label.value(), budget);
   }
 
   private HttpReply instant(HttpRequest request) throws ApiError, InterruptedException {
@@ -126,7 +137,7 @@ record QueryEndpoint(
           Query query =
               new Query(
                   text,
-                  engine.parse(text, budget),
+                  parsed(text, request.userLabel(), budget),
                   startMs,
                   endMs,
                   stepMs,
@@ -136,7 +147,7 @@ record QueryEndpoint(
               read.call(() -> {
                 try (Querier series = read.querier()) {
                   QueryTrace trace = new QueryTrace(series, read);
-                  Query settled = query.withSubqueryStep(subqueryStep.get());
+                  Query settled = query.settled(subqueryStep.get(), read.quota());
                   read.run()
                       .hasRead(
                           evaluateFrom(trace, settled, false, read, series)
@@ -144,6 +155,8 @@ record QueryEndpoint(
                               .stats()
                               .samples());
                   return trace.reply();
+                } catch (QueryLimitExceeded e) {
+                  throw withSamplesLimit(e, read.quota());
                 }
               });
         });
@@ -208,11 +221,15 @@ record QueryEndpoint(
           demand,
           within.timeout(),
           budget -> {
-            Expr expr = engine.parse(text, budget);
+            Expr expr = parsed(text, demand.label(), budget);
             Query query = new Query(text, expr, startMs, endMs, stepMs, within, demand.label());
             return read ->
                 answer(
-                    query.withSubqueryStep(subqueryStep.get()), parameters, limit, read, samples);
+                    query.settled(subqueryStep.get(), read.quota()),
+                    parameters,
+                    limit,
+                    read,
+                    samples);
           });
     } catch (ApiError e) {
       status = e.type().text();
@@ -284,7 +301,7 @@ record QueryEndpoint(
       budget.release(budget.memory().usedBytes() - beforeBytes - resultBytes);
       return answer;
     } catch (QueryLimitExceeded e) {
-      throw withSamplesLimit(e, query.within.samplesMax());
+      throw withSamplesLimit(e, read.quota());
     } catch (MemoryRefused e) {
       if (e.kind() != MemoryRefused.Kind.TOO_LARGE) {
         throw e;
@@ -330,19 +347,25 @@ record QueryEndpoint(
               : engine.range(query.expr, startMs, endMs, query.stepMs, source, left, budget);
         };
     return isCached
-        ? cache.evaluate(query, read.storage(), budget, evaluation)
+        ? cache.evaluate(query, read.quota().max(), read.storage(), budget, evaluation)
         : RangeCache.Answer.of(evaluation.of(query.startMs, query.endMs));
   }
 
   /** The engine says it in Prometheus's words, which name neither the flag nor its value. */
-  private static ApiError withSamplesLimit(QueryLimitExceeded e, long samplesMax) {
+  private ApiError withSamplesLimit(QueryLimitExceeded e, SampleQuota quota) {
     String message = String.valueOf(e.getMessage());
-    String advice =
-        ": --query.max-samples is "
-            + samplesMax
-            + "; raise it, or ask for fewer series, a larger step or a shorter time";
-    return new ApiError(
-        ApiError.Type.EXECUTION, message.contains("too many samples") ? message + advice : message);
+    long ofNode = reads.limits().samplesMax();
+    boolean isOfTenant = quota.max() < ofNode;
+    if (message.contains("too many samples")) {
+      message +=
+          (isOfTenant
+                  ? ": " + quota + "; ask"
+                  : ": --query.max-samples is " + ofNode + "; raise it, or ask")
+              + " for fewer series, a larger step or a shorter time";
+    } else if (isOfTenant && message.contains("the limit of " + quota.max() + ";")) {
+      message += " (" + quota + ")";
+    }
+    return new ApiError(ApiError.Type.EXECUTION, message);
   }
 
   /** Describes the query's size for an error message, so that the user can reduce it. */

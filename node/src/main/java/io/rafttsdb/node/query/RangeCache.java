@@ -131,6 +131,9 @@ final class RangeCache implements MetricSource {
     private final Map<Integer, Mark> marks;
     private final long bytes;
 
+    /** Of all the evaluations that it was joined from together. */
+    private final long peakSamples;
+
     // Guarded by lock: when it was last used, and its value in JSON once the query was repeated.
     private long usedNanos = System.nanoTime();
     private byte @Nullable [] printed;
@@ -142,6 +145,7 @@ final class RangeCache implements MetricSource {
       this.warnings = result.warnings();
       this.infos = result.infos();
       this.marks = marks;
+      this.peakSamples = result.stats().peakSamples();
       this.bytes =
           RESULT_BYTES
               + MARK_BYTES * Math.max(0, marks.size() - 1)
@@ -154,7 +158,7 @@ final class RangeCache implements MetricSource {
     /** The whole result, with statistics that show no work. */
     QueryResult result(long resultBytes) {
       return new QueryResult(
-          matrix, warnings, infos, new QueryStats(new long[0], 0, 0, resultBytes, 0, 0));
+          matrix, warnings, infos, new QueryStats(new long[0], 0, peakSamples, resultBytes, 0, 0));
     }
 
     long bytesWithPrinted() {
@@ -172,8 +176,16 @@ final class RangeCache implements MetricSource {
     QueryResult of(long startMs, long endMs);
   }
 
+  /**
+   * A result that may have needed more than {@code samplesMax} samples at once is not served or put
+   * together from parts. A full evaluation then decides, as it would without the cache.
+   */
   Answer evaluate(
-      Query query, ShardedStorage storage, RequestBudget memory, Evaluation evaluation) {
+      Query query,
+      long samplesMax,
+      ShardedStorage storage,
+      RequestBudget memory,
+      Evaluation evaluation) {
     if (bytesMax == 0 || !engine.isDivisible(query.expr(), query.stepMs(), query.within())) {
       return Answer.of(evaluation.of(query.startMs(), query.endMs()));
     }
@@ -185,7 +197,8 @@ final class RangeCache implements MetricSource {
             query.within().subqueryStep().toMillis(),
             query.label(),
             PushDown.isNeeded(storage));
-    Cached cached = find(key);
+    Cached found = find(key);
+    Cached cached = found == null || found.peakSamples > samplesMax ? null : found;
     if (cached != null) {
       storage.watchChanges(cached.marks, memory);
     }
@@ -197,7 +210,7 @@ final class RangeCache implements MetricSource {
       return new Answer(cached.result(bytes), printed, storage.indexes());
     }
     QueryResult result =
-        cached == null ? null : continued(cached, query, storage, memory, evaluation);
+        cached == null ? null : continued(cached, query, samplesMax, storage, memory, evaluation);
     if (result == null) {
       misses.increment();
       result = evaluation.of(query.startMs(), query.endMs());
@@ -264,6 +277,7 @@ final class RangeCache implements MetricSource {
   private @Nullable QueryResult continued(
       Cached cached,
       Query query,
+      long samplesMax,
       ShardedStorage storage,
       RequestBudget memory,
       Evaluation evaluation) {
@@ -295,11 +309,11 @@ final class RangeCache implements MetricSource {
     if (all != null && earlier != null) {
       all = join(earlier, query.startMs(), all, query.timeMs(first));
     }
-    if (all == null) {
+    if (all == null || all.stats().peakSamples() > samplesMax) {
       memory.release(evaluatedBytes + copiedBytes);
-    } else {
-      (end - first + NEW_STEPS_MIN == query.steps() ? hits : partialHits).increment();
+      return null;
     }
+    (end - first + NEW_STEPS_MIN == query.steps() ? hits : partialHits).increment();
     return all;
   }
 
@@ -323,7 +337,7 @@ final class RangeCache implements MetricSource {
               one.samples() + other.samples()
             }, // a query that shows each step's is not cached
             other.series(),
-            Math.max(one.peakSamples(), other.peakSamples()),
+            one.peakSamples() + other.peakSamples(),
             one.resultBytes() + other.resultBytes(),
             one.preparationNanos() + other.preparationNanos(),
             one.evaluationNanos() + other.evaluationNanos()));

@@ -203,6 +203,11 @@ public final class Reads {
       return view.storage().querier(budget);
     }
 
+    /** A new one, of which nothing is taken yet. */
+    SampleQuota quota() {
+      return view.storage().quotaOf(tenant);
+    }
+
     Duration left() {
       return budget.deadline().left();
     }

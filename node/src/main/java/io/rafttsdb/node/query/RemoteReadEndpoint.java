@@ -84,7 +84,7 @@ record RemoteReadEndpoint(Reads reads) {
           case SAMPLES -> {
             try (permit;
                 captured) {
-              yield samples(asked, series, read.budget());
+              yield samples(asked, series, read.budget(), read.quota());
             }
           }
           case STREAMED_XOR_CHUNKS ->
@@ -94,9 +94,10 @@ record RemoteReadEndpoint(Reads reads) {
   }
 
   private static HttpReply samples(
-      RemoteReadRequest read, List<List<SeriesView>> series, PooledBudget budget) throws ApiError {
+      RemoteReadRequest read, List<List<SeriesView>> series, PooledBudget budget, SampleQuota quota)
+      throws ApiError {
     long beforeBytes = budget.memory().usedBytes();
-    RemoteReadResponse response = new RemoteReadResponse(budget);
+    RemoteReadResponse response = new RemoteReadResponse(budget, quota);
     for (int i = 0; i < read.queries().size(); i++) {
       if (read.queries().get(i).labelsOnly()) {
         response.labels(series.get(i));
@@ -137,7 +138,7 @@ record RemoteReadEndpoint(Reads reads) {
         ChunkedReadStream.CONTENT_TYPE,
         out -> {
           try (permit) {
-            write(asked, series, new ChunkedReadStream(out, read.budget()));
+            write(asked, series, new ChunkedReadStream(out, read.budget(), read.quota()));
           } catch (MissingBlock | UnreadableChunks | MemoryRefused | ApiError.Unchecked e) {
             throw new HttpReply.BodyFailure(PrometheusApi.plainText(ApiError.of(e)), e);
           } finally {

@@ -37,9 +37,11 @@ final class RemoteReadResponse {
   private final ProtoWriter series = new ProtoWriter();
   private final ProtoWriter histogram = new ProtoWriter();
   private final BudgetScope budget;
+  private final SampleQuota quota;
 
   /** Allocations stay charged to the request. */
-  RemoteReadResponse(RequestBudget request) {
+  RemoteReadResponse(RequestBudget request, SampleQuota quota) {
+    this.quota = quota;
     this.budget = new BudgetScope(request);
   }
 
@@ -50,6 +52,7 @@ final class RemoteReadResponse {
       if (samples.next()) { // a series without samples in the range is left out
         labels(series, view.labels());
         do {
+          quota.take(1);
           sample(samples);
           checkSize(series.length());
         } while (samples.next());
@@ -121,6 +124,7 @@ final class RemoteReadResponse {
 
     private final OutputStream out;
     private final RequestBudget memory;
+    private final SampleQuota quota;
     private long countedBytes;
     private final ProtoWriter labels = new ProtoWriter();
     private final ProtoWriter chunks = new ProtoWriter();
@@ -129,7 +133,8 @@ final class RemoteReadResponse {
     private final CRC32C crc = new CRC32C();
 
     /** Buffers are charged to {@code memory}. */
-    ChunkedReadStream(OutputStream out, RequestBudget memory) {
+    ChunkedReadStream(OutputStream out, RequestBudget memory, SampleQuota quota) {
+      this.quota = quota;
       this.memory = memory;
       this.out = out;
     }
@@ -156,6 +161,7 @@ final class RemoteReadResponse {
 
     private void add(EncodedChunk chunk) {
       byte[] data = chunk.data();
+      quota.take(ByteBuffer.wrap(data).getChar()); // every encoding begins with its count
       long bytes = 2L * (chunks.length() + data.length); // the buffer doubles when it grows
       if (bytes > countedBytes) {
         memory.charge(bytes - countedBytes);

@@ -115,6 +115,10 @@ final class ShardedStorage {
     return settings == null ? "" : settings.ingest().replicaLabel();
   }
 
+  SampleQuota quotaOf(String tenant) {
+    return new SampleQuota(tenant, TenantSettings.in(shards.settings()).querySamplesMaxOf(tenant));
+  }
+
   boolean hasTenants() {
     return TenantSettings.in(shards.settings()).isOn();
   }

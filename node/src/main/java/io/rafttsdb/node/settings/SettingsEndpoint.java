@@ -134,6 +134,7 @@ public record SettingsEndpoint(
   private void markExplicit(SettingsChange change) throws InterruptedException {
     List<Transaction.Change> marks =
         SettingsTable.names(change).stream()
+            .filter(name -> !SettingsTable.isOverride(name)) // it exists only if someone set it
             .filter(name -> store.applied(EXPLICIT + name).isEmpty())
             .map(name -> new Transaction.Change(EXPLICIT + name, "yes"))
             .toList();
@@ -240,7 +241,7 @@ public record SettingsEndpoint(
       stored.accept(wanted.ofRules().keySet());
     }
     Map<String, List<String>> rest = new LinkedHashMap<>(request.parameters());
-    rest.keySet().retainAll(SettingsTable.names(wanted.ofShards()));
+    rest.keySet().retainAll(Set.copyOf(SettingsTable.names(wanted.ofShards())));
     if (rest.isEmpty()) {
       return present(request);
     }

@@ -9,11 +9,13 @@ import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.storage.api.TenantLimit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** New values for some settings, by store and in the stored form. Errors say what was expected. */
 public record SettingsRequest(
@@ -29,7 +31,7 @@ public record SettingsRequest(
     texts.forEach(RuleSettings::requireNoCredentials);
     SettingsRequest request =
         new SettingsRequest(
-            SettingsTable.changeOf(SettingsTable.parse(SettingsTable.OF_SHARDS, texts)),
+            SettingsTable.changeOf(SettingsTable.parseOfShards(texts)),
             SettingsTable.parse(SettingsTable.OF_RULES, texts),
             SettingsTable.parse(SettingsTable.OF_PLACEMENT, texts));
     Settings _ = request.ofShards.over(new Settings(Settings.BLOCK_RANGE_MIN_MS, 0));
@@ -43,10 +45,13 @@ public record SettingsRequest(
           SettingsTable.BLOCK_RANGE + " cannot be changed after the cluster is created");
     }
     List<String> known = SettingsTable.CHANGEABLE.stream().map(Setting::name).toList();
-    List<String> unknown = names.stream().filter(name -> !known.contains(name)).sorted().toList();
+    List<String> unknown =
+        names.stream()
+            .filter(name -> !known.contains(name) && !SettingsTable.isOverride(name))
+            .sorted()
+            .toList();
     if (!unknown.isEmpty() || names.isEmpty()) {
-      String meant =
-          unknown.isEmpty() ? "" : Spelling.closest(unknown.getFirst(), known, TYPOS_MAX);
+      String meant = unknown.isEmpty() ? "" : meantBy(unknown.getFirst(), known);
       throw new IllegalArgumentException(
           "expected one or more of "
               + known
@@ -56,13 +61,21 @@ public record SettingsRequest(
     }
   }
 
+  private static String meantBy(String name, List<String> known) {
+    String[] parts = name.split("\\.", 2);
+    List<String> limits = Stream.of(TenantLimit.values()).map(TenantLimit::setting).toList();
+    String limit = parts.length == 2 ? Spelling.closest(parts[0], limits, TYPOS_MAX) : "";
+    return limit.isEmpty() ? Spelling.closest(name, known, TYPOS_MAX) : limit + "." + parts[1];
+  }
+
   /** Of a repeated setting for rules or placement, released versions take the first. */
   private static String single(String name, List<String> values) {
     if (name.equals(HistorySettings.RETENTION_FILTER)) {
       return String.join(", ", values);
     }
     if (values.size() != 1
-        && SettingsTable.OF_SHARDS.stream().anyMatch(each -> each.name().equals(name))) {
+        && (SettingsTable.isOverride(name)
+            || SettingsTable.OF_SHARDS.stream().anyMatch(each -> each.name().equals(name)))) {
       throw new IllegalArgumentException(name + ": expected one value, got " + values);
     }
     return values.getFirst();
@@ -78,6 +91,12 @@ public record SettingsRequest(
       if (clusterVersion < each.version()
           && (names.contains(each.name()) || ofRules.containsKey(each.name()))) {
         throw needsVersion(each.name(), each.version());
+      }
+    }
+    for (String name : names) {
+      // Also of series, which are stored as before: an earlier leader does not know this form.
+      if (clusterVersion < ClusterVersions.TENANT_RULES && SettingsTable.isOverride(name)) {
+        throw needsVersion(name, ClusterVersions.TENANT_RULES);
       }
     }
     String promoted = ofShards.ingest().getOrDefault(ProtocolSettings.PROMOTED_ATTRIBUTES, "");

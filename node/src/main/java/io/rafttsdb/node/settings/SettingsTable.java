@@ -31,6 +31,7 @@ import io.rafttsdb.storage.api.TenantLimit;
 import io.rafttsdb.storage.api.TenantSettings;
 import java.net.URI;
 import java.util.Collection;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -200,7 +201,10 @@ public final class SettingsTable {
               Topic.TENANTS,
               ClusterVersions.TENANTS,
               SettingsText::number,
-              s -> Integer.toString(s.ingest().tenants().exemplarsMax())));
+              s -> Integer.toString(s.ingest().tenants().exemplarsMax())),
+          ofEachTenant(TenantLimit.RULES),
+          ofEachTenant(TenantLimit.SAMPLE_RATE),
+          ofEachTenant(TenantLimit.QUERY_SAMPLES));
 
   /** Key-values of shard 0. */
   static final List<Setting<RuleSettings>> OF_RULES =
@@ -303,8 +307,17 @@ public final class SettingsTable {
         s -> SettingsText.count(s.ingest().tenants().allowance(limit).common()));
   }
 
+  /**
+   * The overrides of series are shown only in their released list. Otherwise a program that edits
+   * the list and sends all settings back would have its change undone.
+   */
   public static Map<String, String> texts(Settings settings) {
-    return print(OF_SHARDS, settings);
+    Map<String, String> texts = print(OF_SHARDS, settings);
+    for (TenantLimit limit : EnumSet.complementOf(EnumSet.of(TenantLimit.SERIES))) {
+      new TreeMap<>(settings.ingest().tenants().allowance(limit).overrides())
+          .forEach((tenant, max) -> texts.put(limit.settingOf(tenant), SettingsText.count(max)));
+    }
+    return texts;
   }
 
   public static Map<String, String> texts(RuleSettings settings) {
@@ -331,6 +344,25 @@ public final class SettingsTable {
       }
     }
     return stored;
+  }
+
+  /** The same for {@link #OF_SHARDS} and the overrides, of which an empty one is to be removed. */
+  static Map<String, String> parseOfShards(Map<String, String> texts) {
+    Map<String, String> stored = parse(OF_SHARDS, texts);
+    for (String name : texts.keySet()) {
+      if (isOverride(name)) {
+        stored.put(
+            name,
+            SettingsText.value(
+                texts, name, text -> text.isEmpty() ? "" : SettingsText.count(text)));
+      }
+    }
+    return stored;
+  }
+
+  /** Whether the name is that of one tenant's own limit: {@code NAME.TENANT}. */
+  static boolean isOverride(String name) {
+    return TenantLimit.overriddenBy(name) != null;
   }
 
   /** Sorts parsed values of {@link #OF_SHARDS} into the parts of a change. */
@@ -362,7 +394,10 @@ public final class SettingsTable {
     values.put(RETENTION_TIME, change.retentionMs());
     values.put(RETENTION_SIZE, change.retentionBytes());
     values.put(BLOCK_RANGE_FACTOR, change.rangeFactor());
-    return OF_SHARDS.stream().map(Setting::name).filter(name -> values.get(name) != null).toList();
+    return Stream.concat(
+            OF_SHARDS.stream().map(Setting::name).filter(name -> values.get(name) != null),
+            values.keySet().stream().filter(SettingsTable::isOverride))
+        .toList();
   }
 
   /** Reads back the printed settings of the storage, and ignores the others. */
@@ -392,11 +427,23 @@ public final class SettingsTable {
       Collection<String> names, Map<String, String> before, Map<String, String> after) {
     return names.stream()
         .map(name -> {
-          String old = shown(before.getOrDefault(name, ""));
-          String now = shown(after.getOrDefault(name, ""));
+          String old = shown(textOf(name, before));
+          String now = shown(textOf(name, after));
           return name + (old.equals(now) ? " stays " : " changed from " + old + " to ") + now;
         })
         .toList();
+  }
+
+  private static String textOf(String name, Map<String, String> texts) {
+    if (TenantLimit.overriddenBy(name) != TenantLimit.SERIES) {
+      return texts.getOrDefault(name, "");
+    }
+    return SettingsList.storedItems(texts.getOrDefault(TenantSettings.OVERRIDES, "")).stream()
+        .map(item -> item.split("=", 2))
+        .filter(pair -> name.equals(TenantLimit.SERIES.settingOf(pair[0])))
+        .map(pair -> pair[1])
+        .findAny()
+        .orElse("");
   }
 
   /** Keeps a value on one line. */

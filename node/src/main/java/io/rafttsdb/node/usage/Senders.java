@@ -110,8 +110,16 @@ public final class Senders implements HttpServer.Listener, MetricSource {
   }
 
   @Override
+  public String throttling(String tenant) {
+    return next.throttling(tenant);
+  }
+
+  @Override
   public void wrote(Write write) {
-    byStatus.computeIfAbsent(write.status(), status -> requests(instruments, status)).inc();
+    // A 503 in this counter pages the operator, and a tenant's own limit is no fault of the node.
+    if (!write.receipt().has(RefusalReason.RATE_LIMIT)) {
+      byStatus.computeIfAbsent(write.status(), status -> requests(instruments, status)).inc();
+    }
     count(write, clock.millis());
     next.wrote(write);
     write

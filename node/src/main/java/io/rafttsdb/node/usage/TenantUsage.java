@@ -5,6 +5,7 @@ import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.HttpServer.Listener.Exchange;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.storage.api.TenantLimit;
 import io.rafttsdb.storage.api.TenantSettings;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
@@ -19,7 +20,7 @@ public final class TenantUsage implements HttpServer.Listener, MetricSource {
   public static final int EXPORTED_MAX = 100;
 
   private final HttpServer.Listener next;
-  private final Supplier<String> label;
+  private final Supplier<TenantSettings> settings;
   private final InstantSource clock;
 
   // Guarded by this.
@@ -51,10 +52,10 @@ public final class TenantUsage implements HttpServer.Listener, MetricSource {
     }
   }
 
-  /** {@code label} gives the setting tenant_label. */
-  public TenantUsage(HttpServer.Listener next, Supplier<String> label, InstantSource clock) {
+  public TenantUsage(
+      HttpServer.Listener next, Supplier<TenantSettings> settings, InstantSource clock) {
     this.next = next;
-    this.label = label;
+    this.settings = settings;
     this.clock = clock;
   }
 
@@ -84,6 +85,31 @@ public final class TenantUsage implements HttpServer.Listener, MetricSource {
         });
   }
 
+  /**
+   * A batch of any size passes while the average is within the limit, so none is stuck for good.
+   */
+  @Override
+  public String throttling(String tenant) {
+    long max = settings.get().maxOf(TenantLimit.SAMPLE_RATE, tenant);
+    double rate = max == 0 ? 0 : rateOf(tenant);
+    return rate <= max
+        ? ""
+        : "tenant "
+            + tenant
+            + " sends this node "
+            + (long) Math.ceil(rate)
+            + " samples a second, and its "
+            + TenantLimit.SAMPLE_RATE.setting()
+            + " is "
+            + max
+            + "; nothing was stored, try again later";
+  }
+
+  private synchronized double rateOf(String tenant) {
+    Counts counts = tenants.get(tenant);
+    return counts == null ? 0 : counts.rate.perSecond(clock.millis());
+  }
+
   public void queried(QueryReport.Cost cost) {
     count(
         cost.asked().caller(),
@@ -95,7 +121,7 @@ public final class TenantUsage implements HttpServer.Listener, MetricSource {
   }
 
   private void count(Caller caller, Consumer<Counts> change) {
-    if (caller.label().isEmpty() || !caller.label().startsWith(label.get() + "=")) {
+    if (caller.label().isEmpty() || !caller.label().startsWith(settings.get().label() + "=")) {
       return;
     }
     synchronized (this) {
@@ -114,7 +140,7 @@ public final class TenantUsage implements HttpServer.Listener, MetricSource {
   public synchronized TenantReport report(String only) {
     long nowMs = clock.millis();
     return TenantReport.of(
-        label.get(),
+        settings.get().label(),
         tenants.entrySet().stream()
             .filter(each -> only.isEmpty() || only.equals(each.getKey()))
             .map(each ->

@@ -295,6 +295,7 @@ class RangeCacheTest {
           };
       return cache.evaluate(
           query,
+          Long.MAX_VALUE,
           storage,
           RequestBudget.UNLIMITED,
           (startMs, endMs) -> {

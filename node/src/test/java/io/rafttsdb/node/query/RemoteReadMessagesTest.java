@@ -121,7 +121,8 @@ final class RemoteReadMessagesTest {
           new Selection(List.of(new Matcher(Matcher.Type.NOT_EQUAL, "a", "")), 0, timestampMs + 1);
       try (var selected = shard.select(List.of(all), 1)) {
         SeriesView view = selected.series().getFirst().getFirst();
-        RemoteReadResponse response = new RemoteReadResponse(RequestBudget.UNLIMITED);
+        RemoteReadResponse response =
+            new RemoteReadResponse(RequestBudget.UNLIMITED, new SampleQuota("", 0));
         response.result(List.of(view));
         SampleCursor stored = view.samples(); // the storage may change a histogram's reset hint
         assertThat(stored.next()).as("the float").isTrue();
@@ -155,7 +156,8 @@ final class RemoteReadMessagesTest {
           .setData(ByteString.copyFrom(chunk.data()));
     }
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    new RemoteReadResponse.ChunkedReadStream(out, RequestBudget.UNLIMITED).series(queryIndex, view);
+    new RemoteReadResponse.ChunkedReadStream(out, RequestBudget.UNLIMITED, new SampleQuota("", 0))
+        .series(queryIndex, view);
     CodedInputStream in = CodedInputStream.newInstance(out.toByteArray());
     int length = in.readUInt32();
     in.skipRawBytes(Integer.BYTES); // the checksum

@@ -134,6 +134,7 @@ final class YearPanelTest {
     RangeCache.Answer answer =
         from.evaluate(
             query,
+            Long.MAX_VALUE,
             storage,
             RequestBudget.UNLIMITED,
             (startMs, endMs) -> {

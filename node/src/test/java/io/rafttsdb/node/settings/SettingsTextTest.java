@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.config.PrometheusSize;
 import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
@@ -103,6 +105,93 @@ class SettingsTextTest {
                       each.version() == 0 ? "any" : each.version()));
     }
     assertThat(page.lines().filter(line -> line.startsWith("| `"))).hasSize(defaults.size());
+  }
+
+  private static SettingsRequest request(String... pairs) {
+    Map<String, List<String>> values = new TreeMap<>();
+    for (String pair : pairs) {
+      values.put(pair.split("=", 2)[0], List.of(pair.split("=", 2)[1]));
+    }
+    return SettingsRequest.parse(values);
+  }
+
+  @Test
+  void anOverrideChangesOnlyItsEntry() {
+    Settings first =
+        request(
+                "max_series_overrides=a=1,b=2",
+                "max_rules_per_tenant.a=5",
+                "max_rules_per_tenant.b=6")
+            .ofShards()
+            .over(new Settings(7_200_000, 0));
+    SettingsChange change =
+        request(
+                "max_series_per_tenant.a=",
+                "max_series_per_tenant.c.d=none",
+                "max_rules_per_tenant.a=",
+                "max_sample_rate_per_tenant.b=9")
+            .ofShards();
+    Settings second = change.over(first);
+
+    assertThat(SettingsTable.texts(second)).containsEntry("max_series_overrides", "b=2,c.d=none");
+    assertThat(second.ingest().tenants().rulesMaxOf("a")).isEqualTo(1000);
+    assertThat(second.ingest().tenants().rulesMaxOf("b")).isEqualTo(6);
+    assertThat(first.withTexts(second.texts())).isEqualTo(second);
+    assertThat(
+            SettingsTable.differences(
+                SettingsTable.names(change),
+                SettingsTable.texts(first),
+                SettingsTable.texts(second)))
+        .containsExactly(
+            "max_rules_per_tenant.a changed from 5 to \"\"",
+            "max_sample_rate_per_tenant.b changed from \"\" to 9",
+            "max_series_per_tenant.a changed from 1 to \"\"",
+            "max_series_per_tenant.c.d changed from \"\" to none");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "max_rules_per_tenant.=1, expected a tenant of",
+    "max_rules_per_tenant.a|b=1, expected a tenant of",
+    "max_rules_per_tenant.a=-1, max_rules_per_tenant.a: expected a number",
+    "max_rules_per_tenant.a=many, max_rules_per_tenant.a: expected a number or none",
+    "max_rule_per_tenant.shop=1, did you mean max_rules_per_tenant.shop?",
+    "max_rules_overrides=a=1, expected one or more of"
+  })
+  void aWrongOverrideIsRefused(String pair, String message) {
+    assertThatThrownBy(() -> request(pair)).hasMessageContaining(message);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "max_rules_per_tenant=5",
+        "max_sample_rate_per_tenant.a=5",
+        "max_series_per_tenant.a=5"
+      })
+  void newLimitsWaitForTheirVersion(String pair) throws StoreUnavailable {
+    request(pair).requireKnownAt(ClusterVersions.TENANT_RULES);
+    assertThatThrownBy(() -> request(pair).requireKnownAt(ClusterVersions.OTLP))
+        .hasMessageContaining("needs cluster version 16");
+  }
+
+  @Test
+  void earlierVersionsStoreNoNewLimit() {
+    Settings settings =
+        request(
+                "tenant_label=t",
+                "max_series_per_tenant.a=5",
+                "max_rules_per_tenant=none",
+                "max_query_samples_per_tenant.a=5")
+            .ofShards()
+            .over(new Settings(7_200_000, 0));
+    assertThat(settings.knownAt(ClusterVersions.TENANT_RULES)).isEqualTo(settings);
+    assertThat(settings.knownAt(ClusterVersions.OTLP).texts())
+        .isEqualTo(
+            new Settings(7_200_000, 0)
+                .texts()
+                .with("tenant_label", "t")
+                .with("max_series_overrides", "a=5"));
   }
 
   @Test

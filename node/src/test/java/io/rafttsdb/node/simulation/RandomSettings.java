@@ -9,12 +9,14 @@ import io.rafttsdb.storage.api.PromotedAttributes;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantLimit;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.Matcher;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Draws the replicated settings of a seed, with limits so low that its few series reach them. */
@@ -41,7 +43,7 @@ final class RandomSettings {
             2 + chance.below(3),
             clusterVersion < ClusterVersions.HA_PAIRS
                 ? IngestSettings.OFF
-                : ingest(nowMs).knownAt(clusterVersion),
+                : ingest(nowMs).with(tenantLimits(nowMs)).knownAt(clusterVersion),
             HistorySettings.DEFAULT)
         .with(encoding(clusterVersion));
   }
@@ -115,6 +117,19 @@ final class RandomSettings {
         random.nextInt(2, 8),
         random.nextInt(1000, 2000),
         random.nextInt(1, 40));
+  }
+
+  /** Drawn apart too. Apply decides nothing by them, but they are in images and in the hash. */
+  private static Map<String, String> tenantLimits(long nowMs) {
+    SplittableRandom random = new SplittableRandom(3 * nowMs);
+    Map<String, String> texts = new TreeMap<>();
+    for (TenantLimit limit : TenantLimit.values()) {
+      if (limit != TenantLimit.SERIES && random.nextBoolean()) {
+        texts.put(limit.setting(), Integer.toString(random.nextInt(4)));
+        texts.put(limit.settingOf("p" + random.nextInt(4)), Integer.toString(random.nextInt(4)));
+      }
+    }
+    return texts;
   }
 
   /** Drawn apart, so that the seeds keep the histories in which they find rare faults. */
