@@ -565,7 +565,7 @@ final class RestoreCommandTest {
         ran(shared, "backup", "--to", Files.createDirectory(directory.resolve("shared")).toString())
             .strip();
 
-    assertThat(Path.of(saved, "raft-tsdb.json")).content().contains("\"version\" : 3");
+    assertThat(Path.of(saved, "raft-tsdb.json")).content().contains("\"version\" : 4");
     assertThat(backup.resolve("raft-tsdb.json")).content().doesNotContain("tenant");
     NodesInProcess other = start("");
     ran(other, "settings", "--yes", "tenant_label=org");
