@@ -11,14 +11,20 @@ import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** Accepts alerts as an Alertmanager does, on loopback, and remembers them. */
 public final class RecordingAlertmanager implements AutoCloseable {
 
-  /** One notification of one alert. */
-  public record Sent(Map<String, String> labels, long endsMs) {}
+  /** One notification of one alert. {@code tenant} is from the header, or empty. */
+  public record Sent(
+      String tenant,
+      Map<String, String> labels,
+      Map<String, String> annotations,
+      String link,
+      long endsMs) {}
 
   private final Queue<Sent> sent = new ConcurrentLinkedQueue<>();
   private final HttpServer server;
@@ -37,7 +43,11 @@ public final class RecordingAlertmanager implements AutoCloseable {
                 "all",
                 each ->
                     new Sent(
+                        Objects.toString(
+                            exchange.getRequestHeaders().getFirst("X-Scope-OrgID"), ""),
                         each.object("labels").texts(),
+                        each.object("annotations").texts(),
+                        each.text("generatorURL"),
                         Instant.parse(each.text("endsAt")).toEpochMilli())));
     exchange.sendResponseHeaders(200, -1);
     exchange.close();

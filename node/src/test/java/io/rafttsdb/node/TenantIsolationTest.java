@@ -64,6 +64,7 @@ final class TenantIsolationTest {
   @TempDir private static Path directory;
   private static NodesInProcess nodes;
   private static HttpClient http;
+  private static RecordingAlertmanager alertmanager;
   private static String admin;
   private static String ofX;
   private static String gateway;
@@ -108,9 +109,14 @@ final class TenantIsolationTest {
     http = HttpClient.newBuilder().sslContext(authority.client()).build();
     nodes = new NodesInProcess(directory, EMPTY_NODE + 1, more, authority.client(), admin);
     nodes.startAll();
+    alertmanager = new RecordingAlertmanager();
     operate(
         "/api/v1/cluster/settings?tenant_label=tenant&max_series_per_tenant="
             + LIMIT
+            + "&alertmanagers="
+            + alertmanager.url()
+            + "&alert_relabel_configs="
+            + URLEncoder.encode("[{target_label: tenant, replacement: x}]", UTF_8)
             + "&receive_relabel_configs="
             + URLEncoder.encode(
                 "[{source_labels: [tenant, __name__], regex: 'r;noise', action: drop}]", UTF_8));
@@ -135,6 +141,7 @@ final class TenantIsolationTest {
   static void stop() {
     http.close();
     nodes.close();
+    alertmanager.close();
   }
 
   @Test
@@ -330,7 +337,7 @@ final class TenantIsolationTest {
   }
 
   @Test
-  void equalRulesGiveEachTenantItsOwnResultsTemplatesAndAlerts() throws Exception {
+  void equalRulesGiveEachTenantItsOwnResultsTemplatesAlertsAndNotifications() throws Exception {
     String group =
         """
         name: g
@@ -338,10 +345,15 @@ final class TenantIsolationTest {
         rules:
           - {record: "load:sum", expr: sum(load), labels: {tenant: x}}
           - alert: High
-            expr: load:sum / count(load) > 0
+            expr: load:sum / ignoring (exported_tenant) count(load) > 0
             labels: {tenant: x}
             annotations: {all: '{{ range query "load" }}{{ .Labels.owner }};{{ end }}'}
         """;
+    String failing =
+        "{name: g, interval: 10s, rules: [{record: r, expr: '1', labels: {a: "
+            + "a".repeat(9000)
+            + "}}]}";
+    assertThat(new Client(admin, "typo").post("/rules/team", failing)).startsWith("202");
     Map<String, Integer> values = Map.of("p", 7, "q", 9);
     for (var each : values.entrySet()) {
       Client client = new Client(admin, each.getKey());
@@ -369,6 +381,25 @@ final class TenantIsolationTest {
                 .contains(labels);
           });
     }
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(() ->
+            assertThat(alertmanager.sent("High"))
+                .extracting(RecordingAlertmanager.Sent::tenant)
+                .hasSameElementsAs(values.keySet()));
+    assertThat(alertmanager.sent("High"))
+        .as("though both the rule and the relabeling name x")
+        .allSatisfy(sent -> {
+          assertThat(sent.labels()).containsEntry("tenant", sent.tenant());
+          assertThat(sent.annotations()).containsEntry("all", "of-" + sent.tenant() + ";");
+          assertThat(sent.link()).endsWith("&tenant=" + sent.tenant());
+        });
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(() ->
+            assertThat(new Client(admin, "").get("/api/v1/cluster/overview"))
+                .contains("\"critical\":false,\"text\":\"Tenants have rules that fail: typo\"")
+                .doesNotContain("Rules fail"));
     for (Client other : List.of(new Client(ofX, ""), new Client(admin, ""))) {
       assertThat(other.get("/api/v1/rules")).contains("\"groups\":[]");
       assertThat(other.get("/api/v1/alerts")).contains("\"alerts\":[]");

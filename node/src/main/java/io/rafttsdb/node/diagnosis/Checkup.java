@@ -23,6 +23,7 @@ final class Checkup {
   private static final double LIMIT_SHARE_MAX = 0.8;
   private static final long GROWTH_SERIES_MIN = 10_000;
   private static final int SENDERS_MAX = 3;
+  private static final int TENANTS_MAX = 5;
   private static final double SLOW_SECONDS = 10;
   private static final long HEAVY_SAMPLES = 500_000_000;
   static final Duration RECENT = Duration.ofMinutes(5);
@@ -212,6 +213,20 @@ final class Checkup {
       warn(
           "Rules fail, so they record nothing and raise no new alerts",
           "`raft-tsdb rules list` shows which, and why.",
+          "rules");
+    }
+    List<String> tenants =
+        gauges.points("tenant_rule_groups_failing").stream()
+            .filter(each -> each.value() > 0)
+            .map(each -> each.labels().getOrDefault(TenantSettings.METRIC_LABEL, ""))
+            .sorted()
+            .toList();
+    if (!tenants.isEmpty()) {
+      warn(
+          "Tenants have rules that fail: "
+              + String.join(", ", tenants.subList(0, Math.min(TENANTS_MAX, tenants.size())))
+              + (tenants.size() > TENANTS_MAX ? " and others" : ""),
+          "The other tenants' rules go on. `raft-tsdb rules list --tenant NAME` shows which fail, and why.",
           "rules");
     }
     for (MetricFamily.Point each : gauges.points("alertmanager_tenants_refused")) {

@@ -14,12 +14,14 @@ import io.rafttsdb.node.rules.state.SlotPlan;
 import io.rafttsdb.node.rules.state.SlotStore;
 import io.rafttsdb.node.rules.state.SlotStore.Slot;
 import io.rafttsdb.promql.ast.DurationText;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.time.InstantSource;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -136,10 +138,15 @@ final class GroupHealth implements MetricSource {
   public void collect(MetricSink sink) {
     Map<Health, Integer> counts = new EnumMap<>(Health.class);
     Map<Health, Integer> ofTenants = new EnumMap<>(Health.class);
+    Map<String, Integer> failing = new TreeMap<>();
     long omitted = 0;
     for (StoredGroup group : store.appliedOfAll()) {
       if (group.key().isOfTenant()) { // apart, so that a team's mistake does not page the operator
-        ofTenants.merge(of(group).health, 1, Integer::sum);
+        Health health = of(group).health;
+        ofTenants.merge(health, 1, Integer::sum);
+        if (health == Health.ERR) {
+          failing.merge(group.tenant(), 1, Integer::sum);
+        }
         continue;
       }
       counts.merge(of(group).health, 1, Integer::sum);
@@ -161,6 +168,12 @@ final class GroupHealth implements MetricSource {
               "The rule groups of all tenants, as this node sees them.",
               ofTenants.getOrDefault(each, 0));
     }
+    failing.forEach((tenant, count) ->
+        sink.with(TenantSettings.METRIC_LABEL, tenant)
+            .gauge(
+                "raft_tsdb_tenant_rule_groups_failing",
+                "A tenant's rule groups that fail; absent if none does.",
+                (long) count));
     sink.gauge(
         "raft_tsdb_rule_alerts_omitted",
         "Active alerts that are only counted, because their groups have no room for them.",

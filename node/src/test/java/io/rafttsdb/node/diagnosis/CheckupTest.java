@@ -23,6 +23,7 @@ final class CheckupTest {
   @ParameterizedTest
   @CsvSource({
     "rule_groups, health, err, Rules fail",
+    "tenant_rule_groups_failing, tenant_name, shop, rules that fail: shop",
     "metadata_full, shard, 0, metadata is full",
     "alertmanager_tenants_refused, alertmanager, http://am, http://am refuses"
   })
