@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.http.TenantCheck;
+import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.node.usage.SenderReport;
 import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -27,6 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class IncidentCommandsTest {
 
   private static final String ESCAPE = "\u001b[2J";
+
+  private static final String TEXT = "/api/v1/import/prometheus";
 
   @TempDir static Path directory;
   private static ImportCluster cluster;
@@ -218,8 +223,57 @@ final class IncidentCommandsTest {
         .until(() -> !cluster.run("overview").out().contains("Over 80 %"));
   }
 
+  private static void writeAs(String tenant, String text) {
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() ->
+            cluster
+                    .nodes
+                    .post(0, TEXT, text.getBytes(UTF_8), TenantCheck.HEADER, tenant)
+                    .statusCode()
+                == 204);
+  }
+
   @Test
   @Order(3)
+  void aDeleteNamesItsTenantsAndATenantIsRemovedWithItsRules() throws Exception {
+    assertThat(cluster.failed("tenants", "gone", "--remove", "--yes")).contains("has no tenants");
+    cluster.ran("settings", "--yes", "tenant_label=team", "max_series_overrides=gone=50");
+    writeAs("gone", "# HELP logins of-gone\nlogins{a=\"1\"} 1\nlogins{a=\"2\"} 1\n");
+    writeAs("shop", "logins 1\n");
+    cluster.ran("import", cluster.text("logins{team=\"gone\"}", 0, 3));
+    assertThat(cluster.ran("delete", "logins", "--dry-run", "--start", "" + ImportCluster.time(0)))
+        .containsPattern("gone +3\\s+shop +1")
+        .contains(
+            "reaches 2 tenants", "delete 'logins{team=\"gone\"}' --start " + ImportCluster.time(0));
+    assertThat(cluster.ran("delete", "logins{team='shop'}", "--dry-run")).doesNotContain("warning");
+
+    assertThat(cluster.failed("tenants", "gone", "--remove")).contains("of 1 metric", "--yes");
+    assertThat(cluster.values("logins")).hasSize(6);
+    assertThat(cluster.ran("tenants", "gone", "--remove", "--yes"))
+        .contains("Removed tenant gone", "still names it");
+    assertThat(cluster.ran("tenants", "gone", "--remove", "--yes")).contains("of 0 metrics");
+    assertThat(cluster.ran("export", "logins")).contains("shop").doesNotContain("gone");
+    assertThat(cluster.nodes.get(1, "/api/v1/metadata").body()).doesNotContain("of-gone");
+  }
+
+  @Test
+  @Order(4)
+  void moreSendersThanOneReplyListsAddUp() throws Exception {
+    int count = 520;
+    for (int i = 0; i < count; i++) {
+      for (int node = 0; node < 3; node++) {
+        cluster.nodes.post(node, "/api/v1/otlp/v1/metrics", new byte[1], "User-Agent", "many-" + i);
+      }
+    }
+    SenderReport report =
+        JsonRecords.read(cluster.ran("senders", "--search=many-", "--json"), SenderReport.class);
+    assertThat(report.senders().size() + report.omitted()).isEqualTo(count);
+    assertThat(report.senders()).allMatch(each -> each.refusals().getFirst().count() == 3);
+  }
+
+  @Test
+  @Order(5)
   void allOfItWorksWithoutAMajority() throws Exception {
     assertThat(cluster.ran("report", "--to=" + directory.resolve("all.zip")))
         .doesNotContain("Missing");

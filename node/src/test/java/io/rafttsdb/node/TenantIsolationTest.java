@@ -11,6 +11,7 @@ import io.rafttsdb.node.http.GrpcClient;
 import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.otlp.OtlpEndpoint;
+import io.rafttsdb.node.query.TenantRemoval;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
 import io.rafttsdb.storage.api.TenantSettings;
@@ -26,6 +27,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -406,6 +408,49 @@ final class TenantIsolationTest {
     }
     assertThat(new Client(ofX, "").get("/api/v1/series?match[]=ALERTS&match[]=load:sum"))
         .contains("\"data\":[]");
+  }
+
+  /** Shard 0 has the metadata, and its children have the rest. */
+  @Test
+  void aRemovedTenantLeavesNothingAndTheOthersStay() throws Exception {
+    Client gone = new Client(admin, "gone");
+    Client stays = new Client(admin, "stays");
+    store(gone, "word");
+    store(stays, "word");
+    String removal = TenantRemoval.PATH + "?tenant=gone";
+    assertThat(stays.post(removal, "")).startsWith("403");
+    assertThat(new Client(admin, "").post(removal + "&dryrun=true", "")).startsWith("400");
+    operate(removal + "&dry_run=true");
+    List<String> routes = List.of("/api/v1/series", "/api/v1/query_exemplars", "/api/v1/metadata");
+    for (String route : routes) {
+      assertThat(gone.get(route + PARAMETERS)).contains("word");
+    }
+
+    operate(removal);
+    operate(removal);
+
+    for (String route : routes) {
+      assertThat(gone.get(route + PARAMETERS)).startsWith("200").doesNotContain("word");
+      assertThat(stays.get(route + PARAMETERS)).contains("word");
+    }
+  }
+
+  @Test
+  void aWrongSecretCountsAsARefusedWriteOfTheUsersTenant() throws Exception {
+    Client known = new Client(admin, "known");
+    store(known, "word");
+    for (String tenant : List.of("known", "made-up")) {
+      String wrong = Base64.getEncoder().encodeToString("admin:wrong".getBytes(UTF_8));
+      HttpRequest write =
+          HttpRequest.newBuilder(nodes.uri(EMPTY_NODE, TEXT))
+              .header("Authorization", "Basic " + wrong)
+              .header(TenantCheck.HEADER, tenant)
+              .POST(BodyPublishers.ofString("m 1\n"))
+              .build();
+      assertThat(http.send(write, BodyHandlers.discarding()).statusCode()).isEqualTo(401);
+    }
+    assertThat(known.get("/api/v1/cluster/tenants")).containsPattern("\"refusedWrites\":[1-9]");
+    assertThat(new Client(admin, "").get("/api/v1/cluster/tenants")).doesNotContain("made-up");
   }
 
   @Test

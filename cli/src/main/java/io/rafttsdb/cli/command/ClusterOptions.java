@@ -589,6 +589,14 @@ public final class ClusterOptions {
       }
     }
 
+    /** The node must answer 204; otherwise throws with its message. */
+    public void perform() throws IOException, InterruptedException {
+      HttpResponse<String> answer = send();
+      if (answer.statusCode() != 204) {
+        throw new IOException("says: " + problem(answer.statusCode(), answer.body()));
+      }
+    }
+
     /** The node must accept the request with 202; otherwise throws with its message. */
     public void submit() throws IOException, InterruptedException {
       try (HttpClient client = client()) {

@@ -6,6 +6,7 @@ import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.TextTable;
 import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
 import io.rafttsdb.node.usage.TenantReport;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -18,8 +19,17 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "tenants",
-    description = "Shows each tenant's series, limit, writes and queries.",
-    footer = {"  raft-tsdb tenants", "  raft-tsdb tenants shop"})
+    header = "Shows what each tenant uses, or removes one.",
+    description = "Shows each tenant's series, limit, writes and queries, or removes a tenant.",
+    footer = {
+      "  raft-tsdb tenants",
+      "  raft-tsdb tenants shop",
+      "  raft-tsdb tenants gone --remove"
+    },
+    exitCodeList = {
+      "0:the tenants were shown, or one was removed",
+      "5:the removal was not confirmed, or failed"
+    })
 public final class TenantsCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   @Parameters(
@@ -31,10 +41,33 @@ public final class TenantsCommand implements Callable<Integer>, ClusterOptions.A
   @Option(names = "--json", description = "Print the node's answer, for scripts.")
   private boolean isJson;
 
+  @Option(
+      names = "--remove",
+      description =
+          "Delete this tenant's rules, samples, exemplars and metadata, after asking. All nodes need admin-api = true.")
+  private boolean removes;
+
+  @Option(names = "--yes", description = "Do not ask before removing.")
+  private boolean isConfirmed;
+
   @Mixin private ClusterOptions cluster;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (removes) {
+      if (name == null || !TenantSettings.isName(name)) {
+        throw cluster.usage(
+            "--remove: expected the NAME of a tenant, of " + TenantSettings.NAME_FORM);
+      }
+      if (isJson) {
+        throw cluster.usage("--remove has no answer for --json; leave out one of them");
+      }
+      cluster.refuseTenant("--remove");
+      return new TenantRemover(cluster, name).remove(isConfirmed);
+    }
+    if (isConfirmed) {
+      throw cluster.usage("--yes needs --remove");
+    }
     var _ =
         Shown.report(
             cluster,

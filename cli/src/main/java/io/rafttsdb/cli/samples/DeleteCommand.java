@@ -3,16 +3,15 @@ package io.rafttsdb.cli.samples;
 import static java.util.Objects.requireNonNullElse;
 
 import io.rafttsdb.cli.command.ArgumentTypes;
+import io.rafttsdb.cli.command.BlockCleaning;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
-import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.net.http.HttpClient;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -42,7 +41,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class DeleteCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
-  private static final int COUNTED_MAX = 50_000;
+  static final int COUNTED_MAX = 50_000;
   private static final int SHOWN_MAX = 5;
   private static final Duration PRECISION = Duration.ofMinutes(1);
 
@@ -104,7 +103,7 @@ public final class DeleteCommand implements Callable<Integer>, ClusterOptions.Ac
         && !Terminal.confirms("Only a backup can bring them back. Delete?", cluster::say)) {
       return ExitCode.NOT_DONE;
     }
-    send(selected("POST", "/api/v1/admin/tsdb/delete_series", start, end));
+    selected("POST", "/api/v1/admin/tsdb/delete_series", start, end).perform();
     cluster.say(
         "Deleted. Senders may write these series again; the setting receive_relabel_configs drops them on arrival.");
     cluster.say(
@@ -118,23 +117,8 @@ public final class DeleteCommand implements Callable<Integer>, ClusterOptions.Ac
   }
 
   private int freeDisk() throws IOException, InterruptedException {
-    try (Progress _ = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-      send(
-          cluster
-              .request("POST", "/api/v1/admin/tsdb/clean_tombstones")
-              .asTenant(null) // tenants share blocks, and this deletes nothing more
-              .within(Duration.ofDays(1)));
-    }
-    cluster.say("The blocks have been rewritten without their deleted samples.");
+    BlockCleaning.await(cluster);
     return ExitCode.OK;
-  }
-
-  private static void send(ClusterOptions.Request request)
-      throws IOException, InterruptedException {
-    HttpResponse<String> answer = request.send();
-    if (answer.statusCode() != 204) {
-      throw new IOException("says: " + ClusterOptions.problem(answer.statusCode(), answer.body()));
-    }
   }
 
   private ClusterOptions.Request selected(
@@ -183,6 +167,8 @@ public final class DeleteCommand implements Callable<Integer>, ClusterOptions.Ac
             + " to "
             + edge(client, to, from)
             + (start == null && end == null ? ", which is all that they have" : ""));
+    new TenantsReached(cluster, client, selector, start, end)
+        .show(series, series.size() <= COUNTED_MAX);
     return true;
   }
 

@@ -555,11 +555,12 @@ final class RestoreCommandTest {
       shared.post(
           0,
           path,
-          ("# HELP m of " + tenant + "\nm 1\n").getBytes(StandardCharsets.UTF_8),
+          ("# HELP m of " + tenant + "\nm 1\n# HELP n of all\n# TYPE n gauge\nn 1\n")
+              .getBytes(StandardCharsets.UTF_8),
           TenantCheck.HEADER,
           tenant);
     }
-    assertThat(ran(shared, "tenants")).containsPattern("(?s)x +1 +50 .*y +1 +70 .*z +1 +none ");
+    assertThat(ran(shared, "tenants")).containsPattern("(?s)x +2 +50 .*y +2 +70 .*z +1 +none ");
     assertThat(ran(shared, "tenants", "x")).containsPattern("LARGEST METRICS +SERIES\\s+m +1");
     String saved =
         ran(shared, "backup", "--to", Files.createDirectory(directory.resolve("shared")).toString())
@@ -578,7 +579,7 @@ final class RestoreCommandTest {
     assertThat(settings(fresh)).isEqualTo(settings(shared));
     for (String tenant : List.of("x", "y")) {
       assertThat(fresh.get(0, METADATA, TenantCheck.HEADER, tenant).body())
-          .contains("\"m\":", "of " + tenant);
+          .contains("\"m\":", "of " + tenant, "of all");
     }
   }
 }

@@ -17,6 +17,7 @@ import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.node.usage.QueryReport;
 import io.rafttsdb.node.usage.SenderReport;
+import io.rafttsdb.node.usage.SenderReport.Share;
 import io.rafttsdb.node.usage.Senders;
 import io.rafttsdb.storage.api.ClusterVersions;
 import java.util.List;
@@ -36,6 +37,7 @@ public final class DiagnosisEndpoints {
   public static final String OVERVIEW = "/api/v1/cluster/overview";
 
   private static final String LOCAL = "local";
+  private static final String SHARE = "share";
 
   private final OtherNodes nodes;
   private final Senders senders;
@@ -80,7 +82,7 @@ public final class DiagnosisEndpoints {
 
   @FunctionalInterface
   private interface Report {
-    Record of(HttpRequest request) throws InterruptedException;
+    Record of(HttpRequest request) throws ApiError, InterruptedException;
   }
 
   private Router.Handler limited(Report report) {
@@ -105,22 +107,55 @@ public final class DiagnosisEndpoints {
     return requireNonNullElse(request.parameter(name), "");
   }
 
-  private Record senders(HttpRequest request) throws InterruptedException {
+  private Record senders(HttpRequest request) throws ApiError, InterruptedException {
     String label = Objects.toString(request.userLabel(), parameter(request, "label"));
     String text = parameter(request, "search");
-    SenderReport own = senders.report(label, text);
     if (isLocal(request)) {
-      return own;
+      return request.parameter(SHARE) == null
+          ? senders.report(label, text)
+          : senders.report(label, text, share(parameter(request, SHARE)));
     }
-    var all =
-        nodes.gather(
-            SENDERS
-                + PeerRequest.query(
-                    Map.of(
-                        LOCAL, List.of("true"), "label", List.of(label), "search", List.of(text))),
-            SenderReport.class,
-            own);
-    return SenderReport.joined(all.byNode().values(), all.silent());
+    var answers = gatherSenders(label, text, Share.ALL, List.of());
+    SenderReport.Sum sum = new SenderReport.Sum();
+    if (answers.byNode().values().stream().allMatch(each -> each.omitted() == 0)) {
+      sum.add(Share.ALL, answers.byNode());
+      return sum.report(answers.silent());
+    }
+    long most =
+        answers.byNode().values().stream()
+            .mapToLong(each -> each.senders().size() + each.omitted())
+            .max()
+            .orElse(0);
+    for (Share share : Share.of(most)) {
+      answers = gatherSenders(label, text, share, answers.silent());
+      sum.add(share, answers.byNode());
+    }
+    return sum.report(answers.silent());
+  }
+
+  private static Share share(String text) throws ApiError {
+    if (!text.matches("\\d{1,3}/[1-9]\\d{0,2}")) {
+      throw ApiError.badParameter(SHARE, "expected an index and a count, such as 0/4");
+    }
+    String[] numbers = text.split("/", 2);
+    return new Share(Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1]));
+  }
+
+  private OtherNodes.Answers<SenderReport> gatherSenders(
+      String label, String text, Share share, List<String> silent) throws InterruptedException {
+    String query =
+        PeerRequest.query(
+            Map.of(
+                LOCAL,
+                List.of("true"),
+                SHARE,
+                List.of(share.index() + "/" + share.count()),
+                "label",
+                List.of(label),
+                "search",
+                List.of(text)));
+    return nodes.gather(
+        SENDERS + query, SenderReport.class, senders.report(label, text, share), silent);
   }
 
   private Record queries(HttpRequest request) throws InterruptedException {

@@ -32,6 +32,12 @@ public record OtherNodes(String self, ShardTable table, PeerTransport transport)
   }
 
   <T> Answers<T> gather(String target, Class<T> type, T own) throws InterruptedException {
+    return gather(target, type, own, List.of());
+  }
+
+  /** Does not wait again for the nodes that were {@code silent} in an earlier round. */
+  <T> Answers<T> gather(String target, Class<T> type, T own, List<String> silent)
+      throws InterruptedException {
     List<String> others =
         members().stream()
             .map(Member::name)
@@ -42,7 +48,8 @@ public record OtherNodes(String self, ShardTable table, PeerTransport transport)
     Map<String, T> answers =
         new TreeMap<>(
             PeerClient.askAll(
-                others, name -> JsonRecords.read(call(name, "GET", target).body(), type)));
+                others.stream().filter(name -> !silent.contains(name)).toList(),
+                name -> JsonRecords.read(call(name, "GET", target).body(), type)));
     answers.put(self, own);
     return new Answers<>(
         answers, others.stream().filter(name -> !answers.containsKey(name)).toList());

@@ -59,7 +59,8 @@ public record TenantReports(OtherNodes nodes, TenantUsage usage, ReadEndpoints r
         series ->
             DiagnosisEndpoints.reply(
                 TenantReport.of(
-                    settings.label(), joined(series, requests, settings), answers.silent())));
+                        settings.label(), joined(series, requests, settings), answers.silent())
+                    .shortened()));
   }
 
   private static List<TenantReport.Tenant> joined(

@@ -31,6 +31,7 @@ public interface AccessCheck {
   record Pass(String user, @Nullable UserLabel label, Set<String> tenants, Set<Access> rights)
       implements Decision {
     public static final Pass TO_ALL = new Pass("", null, Set.of(), Set.of(Access.values()));
+    public static final Pass NOBODY = new Pass("", null, Set.of(), Set.of());
 
     /** Empty unless the request is a tenant's. */
     public String tenant() {
@@ -41,8 +42,10 @@ public interface AccessCheck {
   /** An access check gives 401 for an unknown user, 403 for one who lacks the permission. */
   record Refusal(int status, String reason) implements Decision {}
 
-  /** The user that refused credentials name or belong to; empty if there is none. */
-  default String claimedUser(String authorization) {
-    return "";
+  /**
+   * The user that refused credentials name or belong to, without rights; perhaps without a name.
+   */
+  default Pass claimedUser(String authorization) {
+    return Pass.NOBODY;
   }
 }

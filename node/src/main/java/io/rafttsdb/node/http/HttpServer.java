@@ -305,7 +305,18 @@ public final class HttpServer implements AutoCloseable {
 
     /** {@code samples} counts those that were not refused. */
     record Write(
-        Caller caller, String path, int status, long nanos, long samples, WriteReceipt receipt) {}
+        Caller caller,
+        String path,
+        int status,
+        long nanos,
+        long samples,
+        WriteReceipt receipt,
+        @Nullable TenantClaim claim) {
+      public Write(
+          Caller caller, String path, int status, long nanos, long samples, WriteReceipt receipt) {
+        this(caller, path, status, nanos, samples, receipt, null);
+      }
+    }
 
     /**
      * One request and its answer.

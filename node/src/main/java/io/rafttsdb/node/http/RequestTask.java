@@ -23,7 +23,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
@@ -60,6 +59,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
 
   // Written by the event loop, up to the start.
   private AccessCheck.Pass pass = AccessCheck.Pass.TO_ALL;
+  private @Nullable TenantClaim claim;
   private boolean isAudited;
   private boolean isWrite;
   private boolean counted;
@@ -100,8 +100,9 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   }
 
   /** For a request that is refused. */
-  void claims(String user) {
-    pass = new AccessCheck.Pass(user, null, Set.of(), Set.of());
+  void claims(AccessCheck.Pass user) {
+    pass = user;
+    claim = TenantClaim.of(user, head.headers().get(TenantCheck.HEADER_NAME));
   }
 
   @Override
@@ -136,7 +137,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     long nanos = startNanos == 0 ? 0 : System.nanoTime() - startNanos;
     server.listener.wrote(
         new HttpServer.Listener.Write(
-            caller, Connection.path(head), reply.status(), nanos, samples, outcome));
+            caller, Connection.path(head), reply.status(), nanos, samples, outcome, claim));
   }
 
   boolean isOfQueryApi() {

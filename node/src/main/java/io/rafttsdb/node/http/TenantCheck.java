@@ -125,7 +125,7 @@ public final class TenantCheck {
     return new Pass(pass.user(), new UserLabel(label, tenant, true), pass.tenants(), rights);
   }
 
-  private static boolean mayName(Set<String> tenants, String tenant) {
+  static boolean mayName(Set<String> tenants, String tenant) {
     return tenants.isEmpty() || tenants.contains(ANY) || tenants.contains(tenant);
   }
 

@@ -11,6 +11,8 @@ import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -90,11 +92,11 @@ final class Logins implements AccessCheck, MetricSource {
   }
 
   @Override
-  public String claimedUser(String authorization) {
+  public Pass claimedUser(String authorization) {
     Users.Login login = users.get().of(authorization);
-    return login != null
-        ? login.user().name()
-        : users.get().claimedBy(authorization).map(User::name).orElse("");
+    return (login != null ? Optional.of(login.user()) : users.get().claimedBy(authorization))
+        .map(user -> new Pass(user.name(), user.label(), user.tenants(), Set.of()))
+        .orElse(Pass.NOBODY);
   }
 
   /** Also forgets the rotations that have ended. */

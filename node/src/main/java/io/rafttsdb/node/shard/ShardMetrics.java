@@ -2,7 +2,6 @@ package io.rafttsdb.node.shard;
 
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
-import io.rafttsdb.node.usage.TenantUsage;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftGroupAdmin.Contact;
@@ -194,8 +193,7 @@ public record ShardMetrics(
         .ifPresent(fullest ->
             limit(sink.with("limit", TenantSettings.SERIES_MAX), fullest.share, fullest.series));
     all.stream()
-        .sorted(Comparator.comparingLong(each -> -each.series))
-        .limit(TenantUsage.EXPORTED_MAX)
+        .sorted(Comparator.comparing(Tenant::name))
         .forEach(each ->
             sink.with(TenantSettings.METRIC_LABEL, each.name)
                 .gauge(

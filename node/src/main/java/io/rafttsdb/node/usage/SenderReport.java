@@ -1,9 +1,12 @@
 package io.rafttsdb.node.usage;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.node.http.Caller;
 import io.rafttsdb.node.http.WriteWarning;
 import io.rafttsdb.node.text.JsonRecords;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -11,14 +14,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The senders of a node or of the cluster, those with recent refusals first, then those with
  * warnings. Ages are used for times, since clocks may differ.
  *
- * @param omitted senders beyond the length of the list, counted once for each node
+ * @param omitted senders beyond the length of the list
  * @param silentNodes those that did not answer
  */
 public record SenderReport(List<Sender> senders, long omitted, List<String> silentNodes) {
@@ -92,23 +97,72 @@ public record SenderReport(List<Sender> senders, long omitted, List<String> sile
     }
   }
 
-  public static SenderReport joined(Collection<SenderReport> reports, List<String> silentNodes) {
-    Map<List<Object>, Sender> all = new HashMap<>();
-    reports.forEach(report ->
-        report.senders.forEach(
-            each -> all.merge(List.of(each.caller, each.protocol), each, Sender::plus)));
-    return of(all.values(), reports.stream().mapToLong(SenderReport::omitted).sum(), silentNodes);
+  /**
+   * One of {@code count} shares of all senders. A sender is in the same one on every node, so the
+   * nodes' counts can be added share by share, in bounded memory, and cut only afterwards.
+   */
+  public record Share(int index, int count) {
+    public static final Share ALL = new Share(0, 1);
+
+    /** So many senders fit into one reply to another node. */
+    static final int LISTED_MAX = 500;
+
+    /** Leaves room for shares that chance makes larger. */
+    private static final int AIMED_AT = 350;
+
+    private static final int COUNT_MAX = 100;
+
+    /** The shares in which to ask a node with so many senders. */
+    public static List<Share> of(long senders) {
+      int count = Math.clamp(Math.ceilDiv(senders, AIMED_AT), 1, COUNT_MAX);
+      return IntStream.range(0, count).mapToObj(i -> new Share(i, count)).toList();
+    }
+
+    boolean has(Caller caller) {
+      if (count == 1) {
+        return true;
+      }
+      CRC32C hash = new CRC32C();
+      hash.update(caller.toString().getBytes(UTF_8));
+      return hash.getValue() % count == index;
+    }
   }
 
-  static SenderReport of(Collection<Sender> all, long omitted, List<String> silentNodes) {
+  /** Adds up the reports of all nodes, one {@link Share} after another. */
+  public static final class Sum {
+    private SenderReport first = new SenderReport(List.of(), 0, List.of());
+
+    /** Senders that a node has not listed: one of an earlier release ignores the share. */
+    private final Map<String, Long> unlisted = new HashMap<>();
+
+    public void add(Share share, Map<String, SenderReport> byNode) {
+      Map<List<Object>, Sender> added = new HashMap<>();
+      byNode.forEach((node, report) -> {
+        unlisted.merge(node, report.omitted, Math::max);
+        report.senders.stream()
+            .filter(each -> share.has(each.caller))
+            .forEach(each -> added.merge(List.of(each.caller, each.protocol), each, Sender::plus));
+      });
+      List<Sender> all = new ArrayList<>(first.senders);
+      all.addAll(added.values());
+      first = of(all, first.omitted, LISTED_MAX);
+    }
+
+    public SenderReport report(List<String> silentNodes) {
+      long more = unlisted.values().stream().mapToLong(Long::longValue).sum();
+      return new SenderReport(first.senders, first.omitted + more, silentNodes);
+    }
+  }
+
+  static SenderReport of(Collection<Sender> all, long omitted, int listedMax) {
     List<Sender> listed =
         all.stream()
             .sorted(
                 Comparator.comparing((Sender each) -> each.recentRefusals().isEmpty())
                     .thenComparing(each -> each.recentWarnings().isEmpty())
                     .thenComparingDouble(each -> -each.samplesPerSecond))
-            .limit(LISTED_MAX)
+            .limit(listedMax)
             .toList();
-    return new SenderReport(listed, omitted + all.size() - listed.size(), silentNodes);
+    return new SenderReport(listed, omitted + all.size() - listed.size(), List.of());
   }
 }

@@ -216,6 +216,15 @@ public final class Senders implements HttpServer.Listener, MetricSource {
 
   /** Of the users with a label, unless that is empty, and of the callers that contain a text. */
   public SenderReport report(String label, String text) {
+    return report(label, text, SenderReport.Share.ALL, SenderReport.LISTED_MAX);
+  }
+
+  /** The same for one share, to be added to those of the other nodes. */
+  public SenderReport report(String label, String text, SenderReport.Share share) {
+    return report(label, text, share, SenderReport.Share.LISTED_MAX);
+  }
+
+  private SenderReport report(String label, String text, SenderReport.Share share, int listedMax) {
     long nowMs = clock.millis();
     List<Map.Entry<Key, Counts>> all;
     synchronized (this) {
@@ -229,12 +238,13 @@ public final class Senders implements HttpServer.Listener, MetricSource {
         all.stream()
             .filter(each ->
                 (label.isEmpty() || label.equals(each.getKey().caller.label()))
+                    && share.has(each.getKey().caller)
                     && each.getKey().caller.toString().contains(text))
             .map(each -> describe(each.getKey(), each.getValue(), label, nowMs))
             .filter(each -> each.seenAgoMs() < LISTED_MS)
             .toList(),
         0,
-        List.of());
+        listedMax);
   }
 
   /** Those that have stored samples without a tenant or a user's label, and wrote within a time. */

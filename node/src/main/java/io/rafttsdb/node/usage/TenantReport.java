@@ -1,5 +1,6 @@
 package io.rafttsdb.node.usage;
 
+import io.rafttsdb.storage.api.TenantSettings;
 import java.util.Comparator;
 import java.util.List;
 
@@ -13,7 +14,6 @@ import java.util.List;
 public record TenantReport(
     String label, List<Tenant> tenants, long omitted, List<String> silentNodes) {
 
-  /** A node's list must fit into one reply to another. */
   private static final int LISTED_MAX = 1_000;
 
   /**
@@ -51,14 +51,23 @@ public record TenantReport(
   }
 
   public static TenantReport of(String label, List<Tenant> all, List<String> silentNodes) {
-    List<Tenant> listed =
+    List<Tenant> sorted =
         all.stream()
             .sorted(
                 Comparator.comparingLong((Tenant each) -> -each.series)
                     .thenComparingLong(each -> -each.requests.samples)
                     .thenComparing(Tenant::name))
-            .limit(LISTED_MAX)
             .toList();
-    return new TenantReport(label, listed, (long) all.size() - listed.size(), silentNodes);
+    return new TenantReport(label, sorted, 0, silentNodes);
+  }
+
+  /**
+   * Only for the sum of all nodes. A node's own list stays whole, and its {@link
+   * TenantSettings#COUNT_MAX} tenants fit into one reply to another.
+   */
+  public TenantReport shortened() {
+    int listed = Math.min(tenants.size(), LISTED_MAX);
+    return new TenantReport(
+        label, tenants.subList(0, listed), omitted + tenants.size() - listed, silentNodes);
   }
 }

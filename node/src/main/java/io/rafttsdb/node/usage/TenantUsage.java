@@ -3,6 +3,7 @@ package io.rafttsdb.node.usage;
 import io.rafttsdb.node.http.Caller;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.HttpServer.Listener.Exchange;
+import io.rafttsdb.node.http.TenantClaim;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.storage.api.TenantLimit;
@@ -15,9 +16,6 @@ import java.util.function.Supplier;
 
 /** Counts the writes and queries that each tenant sends to this node. Thread-safe. */
 public final class TenantUsage implements HttpServer.Listener, MetricSource {
-
-  /** The metrics name only so many tenants, the largest. */
-  public static final int EXPORTED_MAX = 100;
 
   private final HttpServer.Listener next;
   private final Supplier<TenantSettings> settings;
@@ -66,6 +64,10 @@ public final class TenantUsage implements HttpServer.Listener, MetricSource {
 
   @Override
   public void wrote(Write write) {
+    TenantClaim claim = write.claim();
+    if (claim != null) {
+      countRefusedLogin(claim);
+    }
     count(
         write.caller(),
         counts -> {
@@ -110,6 +112,14 @@ public final class TenantUsage implements HttpServer.Listener, MetricSource {
     return counts == null ? 0 : counts.rate.perSecond(clock.millis());
   }
 
+  /** A name that anybody may have made up gets no entry, since it would push out real ones. */
+  private synchronized void countRefusedLogin(TenantClaim claim) {
+    if (!settings.get().label().isEmpty()
+        && (claim.isListed() || tenants.containsKey(claim.tenant()))) {
+      count(claim.tenant(), counts -> counts.refusedWrites++);
+    }
+  }
+
   public void queried(QueryReport.Cost cost) {
     count(
         cost.asked().caller(),
@@ -121,18 +131,16 @@ public final class TenantUsage implements HttpServer.Listener, MetricSource {
   }
 
   private void count(Caller caller, Consumer<Counts> change) {
-    if (caller.label().isEmpty() || !caller.label().startsWith(settings.get().label() + "=")) {
-      return;
+    if (!caller.label().isEmpty() && caller.label().startsWith(settings.get().label() + "=")) {
+      count(caller.label().substring(caller.label().indexOf('=') + 1), change);
     }
-    synchronized (this) {
-      change.accept(
-          tenants.computeIfAbsent(
-              caller.label().substring(caller.label().indexOf('=') + 1),
-              _ -> new Counts(clock.millis())));
-      if (tenants.size() > TenantSettings.COUNT_MAX) {
-        tenants.pollFirstEntry();
-        evicted++;
-      }
+  }
+
+  private synchronized void count(String tenant, Consumer<Counts> change) {
+    change.accept(tenants.computeIfAbsent(tenant, _ -> new Counts(clock.millis())));
+    if (tenants.size() > TenantSettings.COUNT_MAX) {
+      tenants.pollFirstEntry();
+      evicted++;
     }
   }
 
@@ -156,8 +164,8 @@ public final class TenantUsage implements HttpServer.Listener, MetricSource {
           "raft_tsdb_tenants_evicted_total",
           "Tenants whose usage was forgotten to make room for others.",
           evicted);
-      report("").tenants().stream()
-          .limit(EXPORTED_MAX)
+      report("")
+          .tenants()
           .forEach(each ->
               collect(sink.with(TenantSettings.METRIC_LABEL, each.name()), each.requests()));
     }

@@ -5,15 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.node.http.Caller;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.RefusalReason;
+import io.rafttsdb.node.http.TenantClaim;
 import io.rafttsdb.node.http.WriteReceipt;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class UsageLimitsTest {
@@ -104,6 +107,31 @@ final class UsageLimitsTest {
         .flatMap(MetricFamily::points)
         .singleElement()
         .matches(evicted -> evicted.value() >= 19_000);
+  }
+
+  @Test
+  void everyTenantIsReportedAndExportedButNoMadeUpOne() {
+    TenantSettings settings = new TenantSettings("tenant", 0, Map.of(), 10, 1024, 10);
+    TenantUsage usage = new TenantUsage(_ -> {}, () -> settings, CLOCK);
+    for (int i = 0; i < TenantSettings.COUNT_MAX - 1; i++) {
+      Caller caller = new Caller("", "tenant=" + "t".repeat(120) + i, "", "");
+      usage.wrote(new HttpServer.Listener.Write(caller, "/write", 204, 1, 1, new WriteReceipt()));
+    }
+    for (TenantClaim claim :
+        List.of(new TenantClaim("listed", true), new TenantClaim("made-up", false))) {
+      usage.wrote(
+          new HttpServer.Listener.Write(
+              new Caller("gateway", "", "", ""), "/write", 401, 0, 0, new WriteReceipt(), claim));
+    }
+    TenantReport report = usage.report("");
+    assertThat(report.tenants())
+        .hasSize(TenantSettings.COUNT_MAX)
+        .noneMatch(each -> each.name().equals("made-up"));
+    assertThat(report.tenants().getLast().requests().refusedWrites()).isOne();
+    assertThat(JsonRecords.toLine(report)).as("a reply to another node").hasSizeLessThan(2 << 20);
+    assertThat(metrics(usage))
+        .flatMap(MetricFamily::points)
+        .hasSizeGreaterThan(6 * TenantSettings.COUNT_MAX);
   }
 
   private static void writeAndQuery(Caller caller, Senders senders, QueryCosts queries) {

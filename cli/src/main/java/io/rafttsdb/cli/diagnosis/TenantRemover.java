@@ -1,0 +1,121 @@
+package io.rafttsdb.cli.diagnosis;
+
+import io.rafttsdb.cli.command.BlockCleaning;
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterRules;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.Terminal;
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.query.TenantRemoval;
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.RuleNamespaces;
+import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.storage.api.TenantLimit;
+import io.rafttsdb.storage.api.TenantSettings;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.stream.Stream;
+
+/** Carries out {@code tenants NAME --remove}. Each step finds out anew what is left to do. */
+record TenantRemover(ClusterOptions cluster, String tenant) {
+
+  /** A deleted rule group may wait five minutes before it ends its series. */
+  private static final Duration RETRY_LIMIT = Duration.ofMinutes(6);
+
+  private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+  int remove(boolean isConfirmed) throws IOException, InterruptedException {
+    HttpResponse<String> check = removal().with("dry_run", true).send();
+    if (check.statusCode() != 204) {
+      cluster.say(
+          "not done: "
+              + (check.statusCode() == 404
+                  ? "this node runs an earlier release, so nothing was removed: upgrade all nodes first"
+                  : ClusterOptions.problem(check.statusCode(), check.body())));
+      return ExitCode.NOT_DONE;
+    }
+    SortedMap<String, List<RuleGroup>> rules = rules();
+    preview(rules);
+    if (!isConfirmed
+        && !Terminal.confirms("Only a backup can bring them back. Remove?", cluster::say)) {
+      return ExitCode.NOT_DONE;
+    }
+    for (String namespace : rules.keySet()) {
+      retry(cluster.request("DELETE", ClusterRules.path(namespace)).asTenant(tenant), 202, 404);
+      cluster.say("Deleted the rules of namespace " + namespace + ".");
+    }
+    retry(removal(), 204);
+    cluster.say("Deleted the samples, exemplars and metadata. Rewriting the blocks that had them.");
+    BlockCleaning.await(cluster);
+    cluster.say("Removed tenant " + tenant + ". A sender that still names it will bring it back.");
+    cluster
+        .settings()
+        .forEach((name, value) -> {
+          if (Stream.of(TenantLimit.values())
+                  .anyMatch(limit -> limit.settingOf(tenant).equals(name))
+              || (name.equals(TenantSettings.OVERRIDES)
+                  && ("," + value).contains("," + tenant + "="))
+              || value.contains('"' + tenant + '"')) {
+            cluster.say("The setting " + name + " still names it.");
+          }
+        });
+    return ExitCode.OK;
+  }
+
+  private ClusterOptions.Request removal() {
+    return cluster
+        .request("POST", TenantRemoval.PATH)
+        .with("tenant", tenant)
+        .within(Duration.ofMinutes(5));
+  }
+
+  private SortedMap<String, List<RuleGroup>> rules() throws IOException, InterruptedException {
+    return RuleNamespaces.parse(cluster.request("GET", ClusterRules.PATH).asTenant(tenant).text());
+  }
+
+  record Names(List<String> data) {}
+
+  private void preview(SortedMap<String, List<RuleGroup>> rules)
+      throws IOException, InterruptedException {
+    List<String> metrics =
+        cluster
+            .request("GET", "/api/v1/label/__name__/values")
+            .asTenant(tenant)
+            .read(Names.class)
+            .data;
+    cluster.say(
+        "Tenant "
+            + tenant
+            + " has "
+            + Humanize.count(rules.values().stream().mapToInt(List::size).sum(), "rule group")
+            + " and samples of "
+            + Humanize.count(metrics.size(), "metric")
+            + ". They will be removed for all time, with its exemplars and metadata.");
+  }
+
+  /** Repeats a request while the cluster answers 503, and says why it waits. */
+  private void retry(ClusterOptions.Request request, Integer... done)
+      throws IOException, InterruptedException {
+    Deadline deadline = Deadline.after(RETRY_LIMIT);
+    String said = "";
+    while (true) {
+      HttpResponse<String> answer = request.send();
+      if (List.of(done).contains(answer.statusCode())) {
+        return;
+      }
+      String problem = ClusterOptions.readable(answer.statusCode(), answer.body());
+      if (answer.statusCode() != 503 || deadline.isOver()) {
+        throw new IOException("says: " + problem + ". To finish the removal, run this again");
+      }
+      if (!problem.equals(said)) {
+        cluster.say("waiting: " + problem);
+        said = problem;
+      }
+      Pause.of(RETRY_PAUSE);
+    }
+  }
+}
