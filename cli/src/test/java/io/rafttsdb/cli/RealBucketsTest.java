@@ -183,14 +183,24 @@ final class RealBucketsTest {
   @Test
   void aSourceWithoutTenantsBecomesTheTenantsUnlessItMayHaveThoseOfOthers() throws Exception {
     set("tenant_label=cluster");
-    Path plain = ForeignImportTest.block(directory.resolve("a"), "", "mine also:shop", 0);
+    Path plain = ForeignImportTest.block(directory.resolve("a"), "", "mine also", 0);
     cluster.ran("import", "" + plain, "--tenant=shop");
     cluster.ran("import", cluster.text("typed", 0, 1), "--tenant=shop");
     Path export = ForeignImportTest.block(directory.resolve("b"), "", "m:shop m:blog", 0);
-    for (String source : List.of("" + export, cluster.text("m{cluster=\"blog\"}", 0, 1))) {
-      assertThat(cluster.failed("import", source, "--tenant=shop"))
+    Path mixed = ForeignImportTest.block(directory.resolve("c"), "", "m m:shop", 0);
+    Path history = directory.resolve("d");
+    var _ = ForeignImportTest.block(history, "", "m", 0);
+    var _ = ForeignImportTest.block(history, "", "m:blog", 1);
+    for (Object source :
+        List.of(export, mixed, history, cluster.text("m{cluster=\"blog\"}", 0, 1))) {
+      assertThat(cluster.failed("import", "" + source, "--tenant=shop"))
           .contains("may be another tenant's");
     }
+    Path ofBlog = directory.resolve("blog");
+    var _ = ForeignImportTest.block(ofBlog, "", "m", 0);
+    Files.createFile(ofBlog.resolve("bucket-index.json.gz"));
+    assertThat(cluster.failed("import", "" + ofBlog, "--tenant=shop"))
+        .contains("directory of the tenant blog");
     assertThat(cluster.values("{cluster='shop'}")).hasSize(3);
     assertThat(cluster.values("m")).isEmpty();
   }

@@ -13,6 +13,7 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.ConversionTarget;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -121,12 +122,8 @@ record DirectoryImport(
             rules,
             totals);
     String tenant = options.labels.tenant();
-    if (tenant != null && all.stream().anyMatch(SourceBlock::hasTenant)) {
-      all.removeIf(block -> !block.hasTenant() || !block.tenant().equals(tenant));
-      if (all.isEmpty()) {
-        cluster.say("not done: there are no blocks of the tenant " + tenant);
-        return false;
-      }
+    if (tenant != null && !narrow(all, tenant, rules.choice())) {
+      return false;
     }
     List<SourceBlock> kept =
         all.stream()
@@ -198,6 +195,50 @@ record DirectoryImport(
       return losses.conclude(progress)
           && totals.count(REFUSED) + totals.count(HELD_BACK) == downsampled
           && (totals.count(SKIPPED) == 0 || losses.acceptsLoss());
+    }
+  }
+
+  /**
+   * Leaves out other tenants' blocks; false if nothing is left, or it is in doubt whose they are.
+   */
+  private boolean narrow(List<SourceBlock> blocks, String tenant, TenantChoice choice) {
+    boolean areOfTenants = blocks.stream().anyMatch(SourceBlock::hasTenant);
+    if (areOfTenants) {
+      blocks.removeIf(block -> !block.hasTenant() || !block.tenant().equals(tenant));
+      if (blocks.isEmpty()) {
+        cluster.say("not done: there are no blocks of the tenant " + tenant);
+        return false;
+      }
+    }
+    if (areOfTenants || choice.selects()) {
+      cluster.say("plan: only the series of the tenant " + tenant + " are imported");
+      return true;
+    }
+    for (SourceBlock block : blocks) {
+      if (!block.tenant().isEmpty() && !block.tenant().equals(tenant)) {
+        cluster.say(
+            "not done: these blocks are in the directory of the tenant "
+                + block.tenant()
+                + ". To give them to another, pass --label "
+                + choice.label()
+                + "="
+                + tenant
+                + " instead of --tenant");
+        return false;
+      }
+      if (supply instanceof BlockSupply.Local) {
+        checkOwner(block, choice);
+      }
+    }
+    return true;
+  }
+
+  /** Before any block is sent: only the later ones of a cluster's history may show its tenants. */
+  private static void checkOwner(SourceBlock block, TenantChoice choice) {
+    try {
+      ShardFiles.forEachSeries(block.path(), choice::takes);
+    } catch (IOException _) {
+      // It is refused as damaged when its turn comes.
     }
   }
 

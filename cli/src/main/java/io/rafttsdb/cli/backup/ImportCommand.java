@@ -57,7 +57,7 @@ import picocli.CommandLine.Parameters;
           + " import a backup to undo a delete or replace a damaged block. All nodes need"
           + " admin-api = true (--web.enable-admin-api).",
       "With --tenant, a backup or bucket that has tenants gives only that tenant's series. All"
-          + " series of any other source become the tenant's."
+          + " series of any other source become the tenant's. RAFT_TSDB_TENANT is refused."
     },
     footer = {
       "  raft-tsdb import /var/lib/prometheus/snapshots/20260131T120000Z-1f2e3d4c",

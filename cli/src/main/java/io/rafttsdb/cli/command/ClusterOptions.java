@@ -202,6 +202,15 @@ public final class ClusterOptions {
     if (tenant().isPresent() && !takesTenant()) {
       refuseTenant(command.qualifiedName());
     }
+    // A forgotten variable must not change what an operator's command brings in.
+    if (tenant().isPresent() && tenant == null && command.userObject() instanceof SelectsTenant) {
+      throw usage(
+          command.qualifiedName()
+              + " takes a tenant only from "
+              + TENANT_OPTION
+              + ": pass that, or unset "
+              + TENANT);
+    }
   }
 
   /** Throws if a tenant is chosen, for something that concerns the whole cluster. */
