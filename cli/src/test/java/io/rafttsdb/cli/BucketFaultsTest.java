@@ -405,6 +405,19 @@ final class BucketFaultsTest {
   }
 
   @Test
+  void anOldDescriptionThatIsRefusedStopsNeitherPruningNorTheList() throws Exception {
+    backUp(s3.endpoint, first, 1, 9);
+    backUp(s3.endpoint, first, 2, 9);
+    faulty.fault = request -> request.endsWith(name(1) + ".json") ? 403 : FaultyS3.PASS;
+    backUp(faulty.endpoint(), first, 3, 1);
+    assertThat(intactBackups()).containsExactly(name(3), name(1));
+    assertThat(throughFaults("backups", "list", url).out()).contains(name(3), "unreadable");
+
+    faulty.fault = request -> request.endsWith(name(3) + ".json") ? 403 : FaultyS3.PASS;
+    assertThat(throughFaults("backups", "list", url).out()).doesNotContain("complete");
+  }
+
+  @Test
   void aBucketThatForbidsDeletesGetsNoBackup() throws Exception {
     faulty.fault =
         request ->

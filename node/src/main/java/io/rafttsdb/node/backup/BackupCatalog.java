@@ -68,10 +68,16 @@ public sealed interface BackupCatalog {
             Comparator.reverseOrder()));
     BackupOrder order = new BackupOrder();
     Map<String, Entry> entries = new HashMap<>();
+    boolean hasNewer = false;
     for (Map.Entry<String, BackupStore> each : byDate) {
-      BackupDescription description = each.getValue().readable(each.getKey()).orElse(null);
+      // A restore must not pass over the newest because a request failed, nor stop at an old one.
+      BackupStore store = each.getValue();
+      BackupDescription description =
+          (hasNewer ? store.fetched(each.getKey()) : store.readable(each.getKey())).orElse(null);
       order.add(each.getKey(), description);
-      entries.put(each.getKey(), entry(each.getValue(), each.getKey(), description));
+      Entry entry = entry(store, each.getKey(), description);
+      entries.put(each.getKey(), entry);
+      hasNewer |= entry.problem().isEmpty();
     }
     return new Many(order.newestFirst().stream().map(entries::get).toList());
   }

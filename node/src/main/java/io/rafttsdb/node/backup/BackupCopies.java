@@ -116,16 +116,8 @@ public final class BackupCopies {
     }
   }
 
-  private BackupOrder order() throws IOException {
-    BackupOrder order = new BackupOrder();
-    for (String name : store.names()) {
-      order.add(name, store.readable(name).orElse(null));
-    }
-    return order;
-  }
-
   /** One old description that can't be fetched, as under a retired key, must not stop backups. */
-  private BackupOrder orderOfFetched() throws IOException {
+  private BackupOrder order() throws IOException {
     BackupOrder order = new BackupOrder();
     for (String name : store.names()) {
       order.add(name, store.fetched(name).orElse(null));
@@ -253,7 +245,7 @@ public final class BackupCopies {
         BackupEncoding encoding,
         BackupStore.Conversions conversions)
         throws IOException {
-      BackupOrder order = orderOfFetched();
+      BackupOrder order = order();
       BackupDescription backup = BackupDescription.parse(description);
       return write(backup.following(order.toFollow(cluster)), order, source, encoding, conversions);
     }
@@ -261,7 +253,7 @@ public final class BackupCopies {
     /** The same for a backup of another store, which keeps its place in the order. */
     public String copyExisting(
         BackupDescription backup, BackupSource source, BackupEncoding encoding) throws IOException {
-      return write(backup, orderOfFetched(), source, encoding, () -> () -> {});
+      return write(backup, order(), source, encoding, () -> () -> {});
     }
 
     private String write(

@@ -45,6 +45,7 @@ public record BackupState(
   static final String SETTINGS = "settings";
   private static final String TENANT_RULES = "tenantRules";
   private static final String TENANTS = "tenants";
+  private static final String TENANT_NAMES = "metadataTenants";
 
   public BackupState {
     settings = Collections.unmodifiableMap(new LinkedHashMap<>(settings));
@@ -110,10 +111,20 @@ public record BackupState(
   }
 
   void addTo(JsonObject description) {
+    TenantNumbers numbers =
+        new TenantNumbers(
+            metadata.stream()
+                .flatMap(each -> each.tenants().stream())
+                .distinct()
+                .sorted()
+                .toList());
     description
         .with(SETTINGS, settings)
         .with("rules", rules)
-        .with("metadata", metadata, BackupState::json);
+        .with("metadata", metadata, each -> json(each, numbers));
+    if (hasSharedMetadata()) {
+      description.with(TENANT_NAMES, numbers.names());
+    }
     if (!tenantRules.isEmpty()) {
       JsonObject byTenant = new JsonObject();
       tenantRules.forEach(byTenant::with);
@@ -126,7 +137,7 @@ public record BackupState(
     return metadata.stream().anyMatch(each -> !each.tenants().isEmpty());
   }
 
-  private static JsonObject json(SharedMetadata shared) {
+  private static JsonObject json(SharedMetadata shared, TenantNumbers numbers) {
     MetricMetadata family = shared.entry();
     JsonObject json =
         new JsonObject()
@@ -134,10 +145,13 @@ public record BackupState(
             .with("type", family.type().text())
             .with("help", family.help())
             .with("unit", family.unit());
-    return shared.tenants().isEmpty() ? json : json.with(TENANTS, shared.tenants());
+    return shared.tenants().isEmpty() ? json : json.with(TENANTS, numbers.text(shared.tenants()));
   }
 
   static BackupState from(JsonObject description) throws IOException {
+    TenantNumbers numbers =
+        new TenantNumbers(
+            description.has(TENANT_NAMES) ? description.texts(TENANT_NAMES) : List.of());
     SortedMap<String, SortedMap<String, String>> tenantRules = new TreeMap<>();
     if (description.has(TENANT_RULES)) {
       JsonObject byTenant = description.object(TENANT_RULES);
@@ -149,10 +163,10 @@ public record BackupState(
         description.object(SETTINGS).texts(),
         new TreeMap<>(description.object("rules").texts()),
         tenantRules,
-        description.list("metadata", BackupState::family));
+        description.list("metadata", each -> family(each, numbers)));
   }
 
-  private static SharedMetadata family(JsonObject json) throws IOException {
+  private static SharedMetadata family(JsonObject json, TenantNumbers numbers) throws IOException {
     String text = json.text("type");
     MetricType type =
         Stream.of(MetricType.values())
@@ -161,6 +175,6 @@ public record BackupState(
             .orElse(MetricType.UNKNOWN);
     return new SharedMetadata(
         new MetricMetadata(json.text("family"), type, json.text("help"), json.text("unit")),
-        json.has(TENANTS) ? json.texts(TENANTS) : List.of());
+        json.has(TENANTS) ? numbers.parse(json.text(TENANTS)) : List.of());
   }
 }

@@ -189,6 +189,11 @@ public record BucketStore(ObjectStore bucket, Path scratch, RandomGenerator rand
     for (String cluster : ClusterObjects.clustersIn(bucket)) {
       delete(cluster, wasListed ? List.of(name) : List.of()); // the sweep spares a writer's pins
     }
+    if (hasRemainsOf(name)) {
+      throw new IOException(
+          name
+              + " was not deleted: a backup of its cluster is being uploaded, or its writer has died. Try again after that cluster's next backup, or delete its folder below clusters/ if the cluster is gone and you need none of its backups");
+    }
   }
 
   @Override
