@@ -41,6 +41,7 @@ final class ReleasedExchangesTest {
           "placement",
           "scale-out",
           "recover-shard",
+          "tenant-rules/{names...}",
           "members/{name}/status",
           "members/{name}/verify/{step}");
 

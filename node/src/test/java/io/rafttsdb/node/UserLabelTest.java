@@ -74,6 +74,7 @@ final class UserLabelTest {
           "/api/v1/cluster/tenants", // in TenantIsolationTest
           "/api/v1/cluster/queries",
           "/api/v1/query_trace",
+          "/api/v1/rules/{names...}", // always 400, in TenantRulesTest
           "/api/v1/admin/tsdb/delete_series");
 
   /** What they store gets the label; {@code /query} stores nothing. */
@@ -106,7 +107,6 @@ final class UserLabelTest {
           "/api/v1/parse_query",
           "/api/v1/features",
           "/api/v1/rules",
-          "/api/v1/rules/{names...}",
           "/api/v1/alerts",
           "/api/v1/alertmanagers",
           "/api/v1/notifications",

@@ -533,7 +533,7 @@ final class RestoreCommandTest {
   }
 
   @Test
-  void tenantsComeBackWithTheirSettingsAndMetadata() throws Exception {
+  void tenantsComeBackWithTheirSettingsMetadataAndRules() throws Exception {
     NodesInProcess shared = start("");
     String path = "/api/v1/import/prometheus";
     shared.post(0, path, "m{team=\"z\"} 1\n".getBytes(StandardCharsets.UTF_8));
@@ -568,6 +568,13 @@ final class RestoreCommandTest {
 
     assertThat(Path.of(saved, "raft-tsdb.json")).content().contains("\"version\" : 4");
     assertThat(backup.resolve("raft-tsdb.json")).content().doesNotContain("tenant");
+    Path rules =
+        Files.writeString(
+            directory.resolve("team.yaml"),
+            "groups: [{name: g, rules: [{record: a, expr: sum(m)}, {record: b, expr: vector(7), labels: {team: y}}]}]");
+    ran(shared, "rules", "load", rules.toString(), "--tenant", "x");
+    ran(shared, "settings", "max_rules_per_tenant=1");
+    saved = ran(shared, "backup", "--to", directory.resolve("shared").toString()).strip();
     NodesInProcess other = start("");
     ran(other, "settings", "--yes", "tenant_label=org");
     assertThat(refused(other, "restore", "--from", saved)).contains("would not keep apart");
@@ -581,5 +588,24 @@ final class RestoreCommandTest {
       assertThat(fresh.get(0, METADATA, TenantCheck.HEADER, tenant).body())
           .contains("\"m\":", "of " + tenant, "of all");
     }
+    assertThat(fresh.get(0, "/rules", TenantCheck.HEADER, "x").body())
+        .contains("sum(m)", "vector(7)");
+    assertThat(fresh.get(0, "/rules", TenantCheck.HEADER, "y").body()).doesNotContain("sum(m)");
+    assertThat(fresh.get(0, "/rules").body()).doesNotContain("sum(m)");
+    assertThat(
+            ran(
+                fresh,
+                "rules",
+                "export",
+                directory.resolve("of-x").toString(),
+                "--from",
+                saved,
+                "--tenant",
+                "x"))
+        .contains("team.y");
+
+    ran(shared, "rules", "backfill", "team", "g", "--start", "20m", "--tenant", "x");
+    String past = "/api/v1/query?query=b&time=" + (System.currentTimeMillis() / 1000 - 600);
+    assertThat(shared.get(0, past).body()).contains("\"exported_team\":\"y\",\"team\":\"x\"");
   }
 }

@@ -329,7 +329,10 @@ public final class RuleQueries {
         RequestBudget holder)
         throws ApiError {
       QueryLimits within =
-          new QueryLimits(samplesMax(), limits.timeout(), lookback, subqueryStep.get());
+          limits
+              .withAtMost(samplesMax())
+              .withLookback(lookback)
+              .withSubqueryStep(subqueryStep.get());
       Function<SeriesSource, QueryResult> evaluation =
           source ->
               engine.instant(

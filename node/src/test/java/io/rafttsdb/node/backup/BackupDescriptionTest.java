@@ -115,6 +115,21 @@ final class BackupDescriptionTest {
   }
 
   @Test
+  void rulesOfTenantsRoundTripInAVersionThatEarlierReleasesRefuse() throws IOException {
+    BackupState state =
+        new BackupState(
+            Map.of("tenant_label", "tenant"),
+            new TreeMap<>(),
+            new TreeMap<>(Map.of("shop", new TreeMap<>(Map.of("team/a", "groups: []")))),
+            List.of());
+    BackupDescription backup =
+        new BackupDescription("name", "cluster", "node", BACKUP.shards(), state);
+
+    assertThat(BackupDescription.parse(backup.toBytes())).isEqualTo(backup);
+    assertThat(new String(backup.toBytes(), UTF_8)).contains("\"version\" : 4");
+  }
+
+  @Test
   void everyCorruptByteIsDetected() {
     byte[] bytes = WITH_STATE.toBytes();
     for (int i = 0; i < bytes.length; i++) {
