@@ -33,6 +33,7 @@ final class AlertQueue {
 
   private long bytes;
   private long dropped;
+  private long turnsSinceRetry;
 
   /** Alerts of one tenant; at least one. */
   record Batch(String tenant, List<Notification> alerts) {}
@@ -42,6 +43,7 @@ final class AlertQueue {
     final SequencedMap<Place, Place> waiting = new LinkedHashMap<>();
     long bytes;
     long resumeNanos = System.nanoTime();
+    boolean hasFailed;
     boolean isRefused;
 
     Lane(String tenant) {
@@ -98,26 +100,43 @@ final class AlertQueue {
     dropped += lane.isRefused ? 0 : 1;
   }
 
-  /** Waits for the first alerts of the tenant whose turn it is. */
+  /**
+   * Waits for the first alerts of the tenant whose turn it is. A retry may take seconds, so the
+   * tenants that have not failed get a whole round between two of them.
+   */
   synchronized Batch next() throws InterruptedException {
     while (true) {
-      long waitNanos = Long.MAX_VALUE;
-      for (Iterator<Lane> all = lanes.values().iterator(); all.hasNext(); ) {
-        Lane lane = all.next();
-        long pauseNanos = lane.resumeNanos - System.nanoTime();
-        if (pauseNanos > 0) {
-          waitNanos = Math.min(waitNanos, pauseNanos);
-          continue;
-        }
+      boolean retriesFirst = turnsSinceRetry >= lanes.size();
+      Batch batch = next(retriesFirst);
+      batch = batch == null ? next(!retriesFirst) : batch;
+      if (batch != null) {
+        return batch;
+      }
+      long nowNanos = System.nanoTime();
+      TimeUnit.NANOSECONDS.timedWait(
+          this,
+          lanes.values().stream()
+              .mapToLong(lane -> lane.resumeNanos - nowNanos)
+              .min()
+              .orElse(Long.MAX_VALUE));
+    }
+  }
+
+  private @Nullable Batch next(boolean hasFailed) {
+    long nowNanos = System.nanoTime();
+    for (Iterator<Lane> all = lanes.values().iterator(); all.hasNext(); ) {
+      Lane lane = all.next();
+      if (lane.hasFailed == hasFailed && lane.resumeNanos - nowNanos <= 0) {
         List<Notification> alerts = first(lane);
         if (!alerts.isEmpty()) {
           lanes.putLast(lane.tenant, lane);
+          turnsSinceRetry = hasFailed ? 0 : turnsSinceRetry + 1;
           return new Batch(lane.tenant, alerts);
         }
         all.remove();
       }
-      TimeUnit.NANOSECONDS.timedWait(this, waitNanos);
     }
+    return null;
   }
 
   /** Drops expired alerts on its way: sending one would resolve it, though it may still fire. */
@@ -144,6 +163,7 @@ final class AlertQueue {
     if (lane == null) {
       return;
     }
+    lane.hasFailed = false;
     lane.isRefused = false;
     for (Notification each : batch.alerts) {
       if (takeUnlessReplaced(lane, each) != null) {
@@ -167,6 +187,7 @@ final class AlertQueue {
       return;
     }
     lane.resumeNanos = System.nanoTime() + pause.toNanos();
+    lane.hasFailed = true;
     lane.isRefused = isRefused;
     for (Notification each : batch.alerts) {
       Place place = takeUnlessReplaced(lane, each);
@@ -183,10 +204,6 @@ final class AlertQueue {
 
   synchronized int length() {
     return lanes.values().stream().mapToInt(lane -> lane.waiting.size()).sum();
-  }
-
-  synchronized long refusedTenants() {
-    return lanes.values().stream().filter(lane -> lane.isRefused).count();
   }
 
   synchronized long dropped() {

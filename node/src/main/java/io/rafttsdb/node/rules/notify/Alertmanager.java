@@ -12,6 +12,8 @@ import java.net.URI;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +38,9 @@ public final class Alertmanager implements AutoCloseable {
 
   /** Longer, since thousands of tenants may be refused for days. */
   private static final Duration TENANT_PAUSE = Duration.ofSeconds(10);
+
+  /** Firing alerts are sent again sooner, so a refusal that lasts stays visible. */
+  private static final Duration REFUSAL_SHOWN = Duration.ofMinutes(15);
 
   private static final Duration WARNING_PAUSE = Duration.ofMinutes(1);
   private static final int SUCCESS_CLASS = 2; // HTTP 2xx
@@ -66,6 +71,9 @@ public final class Alertmanager implements AutoCloseable {
 
   private final LongAdder errors = new LongAdder();
   private final LongAdder refused = new LongAdder();
+
+  /** By tenant, if its last batch was refused. */
+  private final Map<String, Long> refusedMs = new ConcurrentHashMap<>();
 
   Alertmanager(URI address, AlertmanagerAccess access, InstantSource clock) {
     this(address, access, clock, Runtime.getRuntime().maxMemory());
@@ -115,6 +123,7 @@ public final class Alertmanager implements AutoCloseable {
       if (answer.status() / 100 == SUCCESS_CLASS) {
         sent.add(size);
         works = true;
+        refusedMs.remove(batch.tenant());
         queue.remove(batch);
         return true;
       }
@@ -133,12 +142,18 @@ public final class Alertmanager implements AutoCloseable {
     boolean isInvalid = answer.status() == BAD_REQUEST;
     boolean isClientError = answer.status() / 100 == CLIENT_ERROR_CLASS;
     boolean hasTenant = !batch.tenant().isEmpty();
-    boolean isOfTenant = hasTenant && isClientError && answer.status() != UNAUTHORIZED;
+    // One invalid alert does not keep the others of its batch from being stored.
+    boolean hitsOperator =
+        isInvalid
+            ? batch.alerts().stream().allMatch(Notification::isOperators)
+            : batch.alerts().stream().anyMatch(Notification::isOperators);
+    boolean isOfTenant = !hitsOperator && isClientError && answer.status() != UNAUTHORIZED;
     String text =
         (isInvalid ? "rejected some or all of " : "rejected ")
             + (size + " alerts" + (hasTenant ? " of tenant " + batch.tenant() : ""))
             + (" with status " + answer.status() + ": " + answer.text());
     if (isOfTenant) {
+      refusedMs.put(batch.tenant(), clock.millis());
       refused.add(size);
       ofTenant.log(text);
     } else {
@@ -183,14 +198,15 @@ public final class Alertmanager implements AutoCloseable {
         "Alerts dropped because the queue was full or sending took too long.",
         queue.dropped());
     if (refused.sum() > 0) {
+      refusedMs.values().removeIf(ms -> Math.abs(clock.millis() - ms) > REFUSAL_SHOWN.toMillis());
       sink.counter(
           "raft_tsdb_alertmanager_tenant_alerts_refused_total",
           "Alerts in attempts that the Alertmanager refused for their tenant.",
           refused.sum());
       sink.gauge(
           "raft_tsdb_alertmanager_tenants_refused",
-          "Tenants whose alerts wait because the Alertmanager refuses them.",
-          queue.refusedTenants());
+          "Tenants whose last alerts the Alertmanager has refused.",
+          refusedMs.size());
     }
     sink.gauge(
         "prometheus_notifications_queue_length",

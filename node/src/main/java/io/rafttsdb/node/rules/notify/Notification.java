@@ -71,6 +71,11 @@ final class Notification {
     return tenant;
   }
 
+  /** Whether its rule is the operator's, whatever tenant its labels name. */
+  boolean isOperators() {
+    return link.tenant.isEmpty();
+  }
+
   long validMs() {
     return validMs;
   }

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The queue in front of a stand-in for an Alertmanager. */
 @Integration
@@ -90,12 +91,17 @@ final class AlertmanagerTest {
   }
 
   private static List<Notification> alerts(String tenant, int from, int to, String text) {
+    return alerts(tenant, tenant, from, to, text);
+  }
+
+  private static List<Notification> alerts(
+      String tenant, String owner, int from, int to, String text) {
     return IntStream.range(from, to)
         .mapToObj(pod -> {
           SortedMap<String, String> labels = new TreeMap<>(Map.of("pod", pod + ""));
           Alert alert = Alert.pending("r", labels, new TreeMap<>(Map.of("a", text)), 1, 0);
           return new Notification(
-              tenant, labels, alert, new Notification.Link("http://node", "up == 0", ""), 1000);
+              tenant, labels, alert, new Notification.Link("http://node", "up == 0", owner), 1000);
         })
         .toList();
   }
@@ -223,7 +229,6 @@ final class AlertmanagerTest {
 
     assertThat(queue.next().tenant()).isEqualTo("shop");
     assertThat(queue.next().tenant()).isEqualTo("shop");
-    assertThat(queue.refusedTenants()).isEqualTo(1);
   }
 
   @ParameterizedTest
@@ -235,7 +240,34 @@ final class AlertmanagerTest {
       await().until(() -> metric(queue, "prometheus_notifications_sent_total") == 1);
       assertThat(metric(queue, "prometheus_notifications_errors_total")).isEqualTo(errors);
       assertThat(queue.queueLength()).isEqualTo(status == 400 ? 0 : 1);
+      if (errors == 0) {
+        assertThat(metric(queue, "raft_tsdb_alertmanager_tenants_refused")).isOne();
+      }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {400, 404})
+  void theOperatorsAlertCountsAsAnErrorWhateverItsTenant(int status) {
+    try (Alertmanager queue = answering(HEAP_BYTES, _ -> status)) {
+      queue.enqueue(alerts("platform", "", 0, 1, "text"));
+      await().until(() -> metric(queue, "prometheus_notifications_errors_total") > 0);
+    }
+  }
+
+  @Test
+  void theOthersGetAWholeRoundBetweenTwoRetries() throws InterruptedException {
+    AlertQueue queue = new AlertQueue(InstantSource.fixed(Instant.EPOCH), HEAP_BYTES);
+    for (String failing : List.of("a", "b")) {
+      var _ = queue.add(alerts(failing, 0, 1, "text"));
+      queue.postpone(queue.next(), Duration.ZERO, false);
+    }
+    var _ = queue.add(alerts("c", 0, 1, "text"));
+    StringBuilder turns = new StringBuilder();
+    for (int turn = 0; turn < 12; turn++) {
+      turns.append(queue.next().tenant());
+    }
+    assertThat(turns).contains("accc", "bccc").doesNotContain("ab", "ba");
   }
 
   @Test
