@@ -103,7 +103,7 @@ final class SecuredClusterTest {
       await().atMost(LIMIT).until(() -> nodes.get(follower, "/-/ready").statusCode() == 200);
       for (String refused :
           List.of(
-              "cluster/settings?alertmanagers=Qx7",
+              "cluster/settings?alertmanagers=http://u:a&Qx7=b@host",
               "cluster/members?http=u:Qx7/Lm2@host&password=Qx7")) {
         assertThat(nodes.post(follower, "/api/v1/" + refused, new byte[0]).statusCode())
             .isEqualTo(400);

@@ -49,8 +49,14 @@ final class AuditLog {
   private static String describe(HttpRequest request) {
     String user = request.client().pass().user();
     String forwardedFor = request.header("X-Forwarded-For");
+    // An ampersand in a password makes names of its parts, and the last has the at sign.
+    boolean mayBeOfPassword =
+        request.path().equals(SETTINGS)
+            && request.parameters().entrySet().stream()
+                .anyMatch(each -> each.toString().contains("@"));
     String parameters =
         request.parameters().entrySet().stream()
+            .filter(_ -> !mayBeOfPassword)
             .flatMap(each ->
                 each.getValue().stream()
                     .map(value -> " " + quoted(parameter(request.path(), each.getKey(), value))))

@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The cluster's settings for rules and alerts.
@@ -61,8 +62,9 @@ public record RuleSettings(
   /** Of the keys in shard 0; the name of the setting follows. */
   public static final String PREFIX = "settings/";
 
-  /** As in https://proxy.example/@team, which has no colon that could begin a password. */
-  private static final Pattern AT_SIGN_IN_PATH = Pattern.compile("\\s*https?://[^:/@]+/[^:]*");
+  /** As in https://proxy.example:8443/@team, where no colon is likely to begin a password. */
+  private static final Pattern AT_SIGN_IN_PATH =
+      Pattern.compile("\\s*https?://[^:/@]+(/|:\\d+/([^:@]*/)?@)[^:]*");
 
   public static final RuleSettings DEFAULT =
       new RuleSettings(
@@ -131,8 +133,8 @@ public record RuleSettings(
    */
   static void requireNoCredentials(String name, String text) {
     if ((name.equals(ALERTMANAGERS) || name.equals(EXTERNAL_URL))
-        && text.contains("@")
-        && !AT_SIGN_IN_PATH.matcher(text).matches()) {
+        && Stream.of(text.split(",", -1))
+            .anyMatch(each -> each.contains("@") && !AT_SIGN_IN_PATH.matcher(each).matches())) {
       throw new IllegalArgumentException(
           name
               + ": expected an address such as http://alerts.example:9093, without a user or password"

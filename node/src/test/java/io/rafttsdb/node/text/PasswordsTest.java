@@ -45,7 +45,9 @@ final class PasswordsTest {
 
   @Test
   void anAtSignInAPathIsNoPassword() {
-    Map<String, List<String>> url = Map.of("external_url", List.of("https://proxy/@team"));
-    assertThat(SettingsRequest.parse(url).ofRules()).containsValue("https://proxy/@team");
+    for (String text : List.of("https://proxy/@team", "http://am:9093/@a,https://q/@b")) {
+      Map<String, List<String>> url = Map.of("alertmanagers", List.of(text));
+      assertThat(SettingsRequest.parse(url).ofRules()).containsValue(text);
+    }
   }
 }
