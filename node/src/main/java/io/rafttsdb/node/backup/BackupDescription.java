@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -249,9 +250,15 @@ public record BackupDescription(
   }
 
   private static byte[] withChecksum(JsonObject json) {
-    String text = new String(json.toBytes(), UTF_8);
-    String body = text.substring(0, text.lastIndexOf('}')).stripTrailing();
-    return (body + CRC_LINE + crc(body) + "\"\n}\n").getBytes(UTF_8);
+    byte[] text = json.toBytes(); // may be large, so it is copied only once
+    int end = text.length - "}\n".length();
+    while (Character.isWhitespace(text[end - 1])) {
+      end--;
+    }
+    byte[] tail = (CRC_LINE + crc(text, end) + "\"\n}\n").getBytes(UTF_8);
+    byte[] all = Arrays.copyOf(text, end + tail.length);
+    System.arraycopy(tail, 0, all, end, tail.length);
+    return all;
   }
 
   private static JsonObject json(ShardBackup shard) {
@@ -284,11 +291,6 @@ public record BackupDescription(
       json.with(SOURCE_CHECKSUM, source.checksum()).with(SOURCE_TOMBSTONES, source.tombstones());
     }
     return json;
-  }
-
-  private static String crc(String body) {
-    byte[] bytes = body.getBytes(UTF_8);
-    return crc(bytes, bytes.length);
   }
 
   private static String crc(byte[] bytes, int length) {
