@@ -69,6 +69,7 @@ final class TenantIsolationTest {
   private static RecordingAlertmanager alertmanager;
   private static String admin;
   private static String ofX;
+  private static String ofOddName;
   private static String gateway;
 
   private record Client(String secret, String tenant) {
@@ -107,6 +108,7 @@ final class TenantIsolationTest {
             + TestAuthority.configuration(authority.certify("n0")).replace("n0.", "NODE.");
     admin = authority.add("admin", Role.ADMIN);
     ofX = authority.add("team-x", UserLabel.parse("tenant=x"), Role.ADMIN);
+    ofOddName = authority.add("odd", UserLabel.parse("tenant=100%"), Role.ADMIN);
     gateway = authority.addGateway("gateway", "x", "y");
     http = HttpClient.newBuilder().sslContext(authority.client()).build();
     nodes = new NodesInProcess(directory, EMPTY_NODE + 1, more, authority.client(), admin);
@@ -408,6 +410,13 @@ final class TenantIsolationTest {
     }
     assertThat(new Client(ofX, "").get("/api/v1/series?match[]=ALERTS&match[]=load:sum"))
         .contains("\"data\":[]");
+  }
+
+  @Test
+  void aUsersLabelThatIsNoNameOfATenantGetsNoRules() throws Exception {
+    assertThat(new Client(ofOddName, "").post("/rules/n", "{name: g, rules: []}"))
+        .startsWith("400")
+        .contains("can have rules");
   }
 
   /** Shard 0 has the metadata, and its children have the rest. */

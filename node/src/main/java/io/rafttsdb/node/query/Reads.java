@@ -101,6 +101,7 @@ public final class Reads {
     permits.put(Kind.REMOTE_READ, new Permits("remote reads", REMOTE_READS_MAX));
     permits.put(Kind.RULE_GROUP, new Permits("rule groups", RULE_GROUPS_MAX));
     permits.put(Kind.TENANT_RULE_GROUP, new Permits("rule groups of tenants", RULE_GROUPS_MAX));
+    permits.put(Kind.SLOW_TENANT_RULE_GROUP, new Permits("slow rule groups", RULE_GROUPS_MAX / 2));
     permits.put(Kind.SHARD_READ, new Permits("shard reads", SHARD_READS_MAX));
     permits.put(Kind.SHARD_STREAM, new Permits("shard streams", SHARD_READS_MAX));
     permits.put(Kind.SHARD_RULE, new Permits("shard reads of rules", SHARD_READS_MAX));
@@ -129,6 +130,8 @@ public final class Reads {
     RULE_GROUP,
     /** Apart, so that tenants can't hold up the operator's alerts. */
     TENANT_RULE_GROUP,
+    /** Taken in addition, so that slow groups leave half of those permits to the others. */
+    SLOW_TENANT_RULE_GROUP,
     /** Of one shard, for another node. */
     SHARD_READ,
     /** The same for a streamed remote read, whose slow client must not hold up queries. */

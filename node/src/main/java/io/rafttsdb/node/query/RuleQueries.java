@@ -91,14 +91,16 @@ public final class RuleQueries {
    * Runs the evaluation of a group, with one budget and one deadline. It sees all writes
    * acknowledged before the call, using one read index.
    *
-   * @param interval the group's; it may take that long even if the query timeout is shorter
+   * @param interval the group's; the operator's may take that long even if the query timeout is
+   *     shorter
    * @param stateBytes the memory for the group's stored state. It is waited for and never refused
    *     as too large: the store limits it, and without it no firing alert could be sent again.
    */
   public <T> T evaluate(RuleOwner owner, Duration interval, LongSupplier stateBytes, Work<T> work)
       throws ApiError, InterruptedException {
     Duration timeouts = limits.timeout().multipliedBy(TIMEOUTS_PER_GROUP);
-    Duration timeout = interval.compareTo(timeouts) > 0 ? interval : timeouts;
+    Duration timeout =
+        (!owner.isTenant() && interval.compareTo(timeouts) > 0) ? interval : timeouts;
     ShardedStorage storage = storage(owner, timeout);
     return reads
         .permits(owner.isTenant() ? Reads.Kind.TENANT_RULE_GROUP : Reads.Kind.RULE_GROUP)
@@ -114,6 +116,12 @@ public final class RuleQueries {
                 return work.with(new View(owner, storage, budget));
               }
             });
+  }
+
+  /** For the evaluation of a tenant's group that is expected to take long. */
+  public <T> T amongSlow(String tenant, Permits.Work<T> work)
+      throws ApiError, InterruptedException {
+    return reads.permits(Reads.Kind.SLOW_TENANT_RULE_GROUP).call(tenant, limits.timeout(), work);
   }
 
   private long memoryBytesMax(RuleOwner owner) {

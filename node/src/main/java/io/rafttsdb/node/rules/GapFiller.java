@@ -11,25 +11,28 @@ import io.rafttsdb.node.rules.state.RuleStatus;
 import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.state.SlotPlan;
 import io.rafttsdb.node.rules.state.SlotStore.Slot;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records the slots that groups skipped on their way to the present. One node fills one slot at a
- * time, the oldest first: so it takes little from the present, and a rule finds what the rules of
- * other groups recorded before it. {@link #fill} is for one thread at a time.
+ * Records the slots that groups skipped on their way to the present. One node fills one slot of an
+ * owner at a time, the oldest first: so it takes little from the present, and a rule finds what the
+ * owner's other groups recorded before it. The operator comes first, since tenants may read its
+ * results; then tenants take turns. {@link #fill} is for one thread at a time for each owner.
  */
 final class GapFiller {
   private static final Logger log = LoggerFactory.getLogger(GapFiller.class);
@@ -40,17 +43,23 @@ final class GapFiller {
   /** How long the order of the gaps is kept before new gaps join it. */
   private static final Duration ORDER_TIME = Duration.ofSeconds(1);
 
+  private static final int TENANTS_AT_ONCE = 2;
+
+  /** A tenant's failure may have cost a long wait, during which it had one of the turns. */
+  private static final Duration TENANT_PAUSE = Duration.ofSeconds(30);
+
   private final RuleContext context;
   private final Backlog backlog;
+  private final Semaphore turns = new Semaphore(TENANTS_AT_ONCE, true);
 
   /** From System.nanoTime: the first attempt after the last one that had all its storage. */
-  private volatile @Nullable Long waitingSinceNanos;
+  private final Map<String, Long> waitingSinceNanos = new ConcurrentHashMap<>();
 
-  /** The groups whose failure has been logged since the last time without gaps. */
+  /** The groups whose failure has been logged since their owner's last time without gaps. */
   private final Set<GroupKey> warned = ConcurrentHashMap.newKeySet();
 
-  /** The groups that had a gap when the scheduler last looked at them. */
-  private final Map<GroupKey, StoredGroup> withGaps = new ConcurrentHashMap<>();
+  /** By owner, the groups that had a gap when they were last looked at. No map in it is empty. */
+  private final Map<String, Map<GroupKey, Due>> withGaps = new ConcurrentHashMap<>();
 
   GapFiller(RuleContext context, Backlog backlog) {
     this.context = context;
@@ -65,21 +74,42 @@ final class GapFiller {
 
   /** Takes note of a group's last slot. */
   void see(StoredGroup group, @Nullable Slot last) {
-    if (due(group, last) == null) {
-      withGaps.remove(group.key());
-    } else {
-      withGaps.put(group.key(), group);
-    }
+    note(group.key(), due(group, last));
+  }
+
+  private void note(GroupKey key, @Nullable Due due) {
+    withGaps.compute(
+        key.tenant(),
+        (_, known) -> {
+          if (due != null) {
+            Map<GroupKey, Due> groups = known == null ? new ConcurrentHashMap<>() : known;
+            groups.put(key, due);
+            return groups;
+          }
+          return known == null || (known.remove(key) != null && known.isEmpty()) ? null : known;
+        });
   }
 
   /** Forgets all other groups. */
   void retain(Set<GroupKey> groups) {
-    withGaps.keySet().retainAll(groups);
+    withGaps.values().stream()
+        .flatMap(known -> known.keySet().stream())
+        .filter(key -> !groups.contains(key))
+        .forEach(key -> note(key, null));
+    waitingSinceNanos.keySet().retainAll(withGaps.keySet());
+    warned.removeIf(key -> !withGaps.containsKey(key.tenant()));
   }
 
-  /** False without gaps, and while the senders' backlog is expected. */
-  boolean isDue() {
-    return !withGaps.isEmpty() && !backlog.isExpected(context.clock().millis());
+  /** The owners whose gaps are to be filled now; none while the senders' backlog is expected. */
+  Set<String> due() {
+    if (withGaps.isEmpty() || backlog.isExpected(context.clock().millis())) {
+      return Set.of();
+    }
+    return gapsOf("").stream().allMatch(Due::isSlow) ? withGaps.keySet() : Set.of("");
+  }
+
+  private Collection<Due> gapsOf(String owner) {
+    return withGaps.getOrDefault(owner, Map.of()).values();
   }
 
   private @Nullable Due due(StoredGroup group, @Nullable Slot last) {
@@ -96,19 +126,19 @@ final class GapFiller {
   private void enqueue(StoredGroup group, Queue<Due> queue) {
     Due due = due(group, context.state().slot(group.key()));
     if (due == null) {
-      withGaps.remove(group.key());
+      note(group.key(), null);
     } else {
       queue.add(due);
     }
   }
 
-  void fill(BooleanSupplier goesOn) throws ApiError, InterruptedException {
+  void fill(String owner, BooleanSupplier goesOn) throws ApiError, InterruptedException {
     Queue<Due> queue = new PriorityQueue<>(ORDER);
     Deadline ordered = Deadline.after(ORDER_TIME);
-    while (goesOn.getAsBoolean() && isDue()) {
+    while (goesOn.getAsBoolean() && due().contains(owner)) {
       if (queue.isEmpty() || ordered.isOver()) {
         queue.clear();
-        withGaps.values().forEach(group -> enqueue(group, queue));
+        gapsOf(owner).forEach(known -> enqueue(known.group, queue));
         ordered = Deadline.after(ORDER_TIME);
       }
       Due due = queue.poll();
@@ -116,18 +146,39 @@ final class GapFiller {
         break;
       }
       if (!context.store().has(due.group)) {
-        withGaps.remove(due.group.key(), due.group); // the scheduler brings what has replaced it
+        note(due.group.key(), null); // the scheduler brings what has replaced it
         continue;
       }
-      try {
-        boolean _ = context.run(due.group, () -> 0, storage -> fill(storage, due));
-      } catch (IllegalArgumentException e) { // the store is full, which the group's health shows
-        throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
+      if (owner.isEmpty()) {
+        fill(due);
+      } else {
+        fillInTurn(due, goesOn);
       }
       enqueue(due.group, queue);
     }
-    if (withGaps.isEmpty()) {
-      warned.clear();
+  }
+
+  private void fillInTurn(Due due, BooleanSupplier goesOn) throws ApiError, InterruptedException {
+    try {
+      turns.acquire();
+      try {
+        if (goesOn.getAsBoolean()) {
+          fill(due);
+        }
+      } finally {
+        turns.release();
+      }
+    } catch (ApiError e) {
+      Pause.of(TENANT_PAUSE);
+      throw e;
+    }
+  }
+
+  private void fill(Due due) throws ApiError, InterruptedException {
+    try {
+      boolean _ = context.run(due.group, () -> 0, storage -> fill(storage, due));
+    } catch (IllegalArgumentException e) { // the store is full, which the group's health shows
+      throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
     }
   }
 
@@ -143,8 +194,7 @@ final class GapFiller {
       context.counters().of(due.group.key()).missed.add(plan.count(slotMs, lastMs));
       return true;
     }
-    long sinceNanos = Objects.requireNonNullElse(waitingSinceNanos, System.nanoTime());
-    waitingSinceNanos = sinceNanos;
+    long sinceNanos = waitingSinceNanos.computeIfAbsent(due.group.tenant(), _ -> System.nanoTime());
     long previousMs = plan.sampleMs(plan.lastMs(slotMs - 1));
     Set<String> own =
         context.store().ownMetrics(due.group.key(), due.group.group().records(), previousMs);
@@ -161,7 +211,7 @@ final class GapFiller {
             new GroupEvaluation.Past(List.of(), Map.of(previousMs, own), false, 0, 0));
     List<RuleStatus> rules = evaluation.evaluate();
     if (!evaluation.lacksStorage()) {
-      waitingSinceNanos = null;
+      waitingSinceNanos.remove(due.group.tenant());
     }
     if (!context.store().has(due.group)) { // its tenant may have been removed meanwhile
       return false;

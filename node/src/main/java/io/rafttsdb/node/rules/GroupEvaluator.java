@@ -13,6 +13,7 @@ import io.rafttsdb.node.rules.state.GroupKey;
 import io.rafttsdb.node.rules.state.GroupStatus;
 import io.rafttsdb.node.rules.state.RefusedResults;
 import io.rafttsdb.node.rules.state.RuleStatus;
+import io.rafttsdb.node.rules.state.RuleStore;
 import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.state.ShardedSamples;
 import io.rafttsdb.node.rules.state.SlotPlan;
@@ -36,7 +37,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,7 +92,7 @@ final class GroupEvaluator {
   private final Notifier notifier;
   private final Backlog backlog;
   private final PerTenant<Semaphore> storms = new PerTenant<>(() -> new Semaphore(1, true));
-  private final AlertInputs alertInputs = new AlertInputs();
+  private final AlertInputs alertInputs;
   private final Map<GroupKey, Memory> memories = new ConcurrentHashMap<>();
   private long examinedResumedMs; // guarded by this
 
@@ -101,6 +101,7 @@ final class GroupEvaluator {
     this.state = context.state();
     this.notifier = notifier;
     this.backlog = backlog;
+    this.alertInputs = new AlertInputs(context.store());
   }
 
   /**
@@ -165,14 +166,10 @@ final class GroupEvaluator {
       return;
     }
     examinedResumedMs = resumedMs;
-    Map<GroupKey, Slot> slots = state.slotsOfAll();
-    for (StoredGroup each : context.store().appliedOfAll()) {
-      Slot last = slots.get(each.key());
-      SlotPlan plan = each.plan(context.store().settings());
-      if (last != null
-          && SlotChoice.next(plan, last.status(), nowMs, resumedMs, true).isAfterOutage()) {
-        backlog.outageEnded(resumedMs);
-      }
+    RuleStore store = context.store();
+    if (SlotChoice.showOutage(
+        store.appliedOfAll(), state.slotsOfAll(), store.settings(), nowMs, resumedMs)) {
+      backlog.outageEnded(resumedMs);
     }
   }
 
@@ -188,7 +185,6 @@ final class GroupEvaluator {
   void retain(Set<GroupKey> groups) {
     state.retain(groups);
     memories.keySet().retainAll(groups);
-    alertInputs.retain(groups.stream().map(GroupKey::tenant).collect(Collectors.toSet()));
   }
 
   /** One attempt at the next slot of a group. */
@@ -234,7 +230,7 @@ final class GroupEvaluator {
       long resumedMs = backlog.resumedMs(nowMs);
       SlotChoice choice = SlotChoice.next(plan, earlier, nowMs, resumedMs, mayWait);
       lookForOutage(resumedMs, nowMs);
-      if (choice.isAfterOutage()) {
+      if (choice.isAfterOutage() && !key.isOfTenant()) {
         backlog.outageEnded(resumedMs);
       }
       if (mayWait
@@ -299,10 +295,7 @@ final class GroupEvaluator {
                       && !carried.isSlow()
                       && nowMs - outageMs < DEFERRAL_MAX.toMillis()));
       boolean recordsAll = !defers && !isBetweenRecordedSlots(choice);
-      Set<String> urgent =
-          recordsAll
-              ? Set.of()
-              : alertInputs.of(key.tenant(), context.store().applied(key.tenant()));
+      Predicate<String> isUrgent = recordsAll ? _ -> true : alertInputs.recordedBy(key.tenant());
       long room = Math.min(memory.alertRoom, AlertRoom.sizeMax(storage.memoryBytesMax(), alerts));
       Map<Long, Set<String>> recordedAt = recordedAt(defers);
       GroupEvaluation evaluation =
@@ -313,7 +306,7 @@ final class GroupEvaluator {
               new GroupEvaluation.Slot(
                   choice.slotMs(),
                   plan.sampleMs(choice.slotMs()),
-                  rule -> recordsAll || rule.isAlert() || urgent.contains(rule.name()),
+                  rule -> rule.isAlert() || isUrgent.test(rule.name()),
                   mayWait),
               new GroupEvaluation.Past(
                   alerts,
@@ -378,15 +371,14 @@ final class GroupEvaluator {
       if (Math.abs(nowMs - outageMs) >= DEFERRAL_MAX.toMillis()) {
         return false;
       }
-      List<StoredGroup> groups = context.store().applied(key.tenant());
-      Set<String> inputs = alertInputs.of(key.tenant(), groups);
-      for (StoredGroup each : groups) {
-        Slot last = inputs.isEmpty() ? null : state.slot(each.key());
+      Set<String> inputs = alertInputs.readBy(key.tenant());
+      for (StoredGroup each : context.store().overlapping(key.tenant())) {
+        Slot last =
+            Collections.disjoint(inputs, each.group().records()) ? null : state.slot(each.key());
         Carryover left = last == null ? Carryover.NONE : last.status().carryover();
         if (left.outageMs() != 0
             && left.gapAfter(state.filledMs(each.key()), each.plan(context.store().settings()))
-                != null
-            && !Collections.disjoint(inputs, each.group().records())) {
+                != null) {
           return true;
         }
       }

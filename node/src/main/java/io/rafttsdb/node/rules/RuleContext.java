@@ -3,6 +3,7 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.activity.ActivityTracker.Activity;
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.query.RuleOwner;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.query.RuleQueries.View;
@@ -11,12 +12,14 @@ import io.rafttsdb.node.rules.state.RuleCounters;
 import io.rafttsdb.node.rules.state.RuleStore;
 import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.state.SlotStore;
+import io.rafttsdb.node.rules.state.SlotStore.Slot;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.storage.api.TenantSettings;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * What all work on rule groups needs.
@@ -46,6 +49,20 @@ record RuleContext(
 
   /** Runs work on a group, with memory reserved for its rules and so many bytes of alerts. */
   boolean run(StoredGroup group, LongSupplier alertBytes, Work work)
+      throws ApiError, InterruptedException {
+    return (group.key().isOfTenant() && isSlow(group))
+        ? queries.amongSlow(group.tenant(), () -> evaluate(group, alertBytes, work))
+        : evaluate(group, alertBytes, work);
+  }
+
+  /** A new group is judged by its tenant's other groups. */
+  private boolean isSlow(StoredGroup group) {
+    Slot last = state.slot(group.key());
+    return (last == null ? state.slots(group.tenant()).values().stream() : Stream.of(last))
+        .anyMatch(slot -> slot.status().nanos() > Permits.WAIT_MAX.toNanos());
+  }
+
+  private boolean evaluate(StoredGroup group, LongSupplier alertBytes, Work work)
       throws ApiError, InterruptedException {
     return queries.evaluate(
         owner(group.tenant()),

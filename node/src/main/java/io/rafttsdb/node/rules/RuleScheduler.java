@@ -203,8 +203,11 @@ final class RuleScheduler implements AutoCloseable {
     if (!late.isEmpty()) {
       start("resending", "the alerts of late groups", () -> jobs.resender.resend(late));
     }
-    if (isLeading && !jobs.watch.areWritesPaused() && jobs.filler.isDue()) {
-      start("filling", "gaps in recorded series", () -> jobs.filler.fill(this::isLeading));
+    if (isLeading && !jobs.watch.areWritesPaused()) {
+      for (String owner : jobs.filler.due()) {
+        String subject = "gaps in recorded series" + (owner.isEmpty() ? "" : " of tenant " + owner);
+        start("filling", subject, () -> jobs.filler.fill(owner, this::isLeading));
+      }
     }
     Map<GroupKey, Slot> deleted = jobs.deleted.due();
     if (isLeading) {

@@ -1,9 +1,15 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.rules.state.Carryover.Gap;
+import io.rafttsdb.node.rules.state.GroupKey;
 import io.rafttsdb.node.rules.state.GroupStatus;
+import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.state.SlotPlan;
 import io.rafttsdb.node.rules.state.SlotPlan.Next;
+import io.rafttsdb.node.rules.state.SlotStore.Slot;
+import io.rafttsdb.node.settings.RuleSettings;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +60,31 @@ record SlotChoice(long slotMs, long missed, @Nullable Gap skipped, boolean isAft
     return mayCatchUp && !isAfterOutage && presentMs == plan.lastMs(nowMs)
         ? new SlotChoice(due.slotMs(), due.missed(), null, false)
         : new SlotChoice(presentMs, due.missed(), skipped, isAfterOutage);
+  }
+
+  /**
+   * Whether the last slots show that the cluster was down. A tenant's group may be late because of
+   * the tenant's other rules, so it counts only if no group at all has gone on.
+   */
+  static boolean showOutage(
+      List<StoredGroup> groups,
+      Map<GroupKey, Slot> slots,
+      RuleSettings settings,
+      long nowMs,
+      long resumedMs) {
+    boolean isQuiet =
+        slots.values().stream()
+            .allMatch(slot ->
+                slot.status().isAheadOf(nowMs) || nowMs - slot.status().finishedMs() >= OUTAGE_MS);
+    for (StoredGroup each : groups) {
+      Slot last = slots.get(each.key());
+      if (last != null
+          && (isQuiet || !each.key().isOfTenant())
+          && next(each.plan(settings), last.status(), nowMs, resumedMs, true).isAfterOutage) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** The same choice at a later time. */

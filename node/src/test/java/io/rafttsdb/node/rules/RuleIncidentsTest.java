@@ -89,6 +89,32 @@ final class RuleIncidentsTest {
   }
 
   @Test
+  void afterAnOutageTenantsAlertOnTheOperatorsResultsAndTheirGapsAreFilled() throws Exception {
+    set("tenant_label=tenant");
+    long startMs = nowMs();
+    load("g", "interval: 1s", "{record: shared, expr: trouble}", "{alert: Pace, expr: vector(1)}");
+    String group =
+        "{name: g, interval: 10s, query_offset: 0s, rules: [{record: one, expr: vector(1)}, {alert: New, expr: shared}]}";
+    for (String tenant : List.of("shop", "blog", "mail")) {
+      until(
+          "the rules of " + tenant,
+          () ->
+              nodes.post(0, NAMESPACE, group.getBytes(UTF_8), "X-Scope-OrgID", tenant).statusCode()
+                  == 202);
+    }
+    until("all are evaluated", () -> value("count(one)") == 3);
+
+    skip(Duration.ofMinutes(8));
+    write("trouble{tenant=\"shop\"}", nowMs(), 1);
+
+    until("the new alert", () -> !sent("New").isEmpty());
+    assertThat(rules()).contains("senders have delivered their backlog");
+    skipWaitForBacklog("Pace");
+    String counts = "count_over_time(one[6m] @ " + (startMs + 480_000) / 1000.0 + ")";
+    until("the gaps are filled", () -> value("sum(" + counts + ")") == 3 * 36);
+  }
+
+  @Test
   void anOutageAlsoHoldsTheAlertsOfAGroupThatItHardlyDelayed() throws Exception {
     long hourMs = Duration.ofHours(1).toMillis();
     long dueMs =

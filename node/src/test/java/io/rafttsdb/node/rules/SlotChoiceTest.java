@@ -3,14 +3,23 @@ package io.rafttsdb.node.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.rules.file.Rule;
+import io.rafttsdb.node.rules.file.RuleFile;
+import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.Carryover;
 import io.rafttsdb.node.rules.state.Carryover.Gap;
 import io.rafttsdb.node.rules.state.GroupKey;
 import io.rafttsdb.node.rules.state.GroupStatus;
+import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.state.SlotPlan;
+import io.rafttsdb.node.rules.state.SlotStore.Slot;
+import io.rafttsdb.node.settings.RuleSettings;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a group that has fallen behind evaluates next, and what it records meanwhile. */
 final class SlotChoiceTest {
@@ -110,14 +119,52 @@ final class SlotChoiceTest {
   }
 
   @Test
+  void alertsNeedWhatOtherOwnersRecordButADoubtTakesInOnlyTheirOwn() {
+    List<Rule> others =
+        List.of(
+            rule(false, "a:1", "{job='j'}"),
+            rule(false, "a:2", "sum(a:1)"),
+            rule(false, "unread", "x"));
+    Rule own = rule(false, "own", "y");
+
+    assertThat(AlertInputs.find(List.of(own, rule(true, "A", "a:2 > 1")), others))
+        .containsExactlyInAnyOrder("a:1", "a:2");
+    assertThat(AlertInputs.find(List.of(own, rule(true, "A", "{job='j'}")), others))
+        .containsExactly("own");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"shop, 5, false", "shop, 50, true", "'', 5, true"})
+  void aTenantsLateGroupShowsAnOutageOnlyIfNoOtherWentOn(
+      String owner, long otherAgoS, boolean isOutage) {
+    RuleGroup group =
+        RuleFile.parseStored(
+                "groups: [{name: g, interval: 10s, rules: []}]", RequestBudget.UNLIMITED)
+            .getFirst();
+    StoredGroup late = new StoredGroup(owner, "n", group, 1);
+    long nowMs = LAST_MS + 5 * MINUTE_MS;
+    Map<GroupKey, Slot> slots =
+        Map.of(
+            late.key(),
+            new Slot(status(LAST_MS, 0), 1),
+            new GroupKey("blog", "n", "g"),
+            new Slot(status(nowMs - 1000 * otherAgoS, 0), 1));
+
+    assertThat(SlotChoice.showOutage(List.of(late), slots, RuleSettings.DEFAULT, nowMs, nowMs))
+        .isEqualTo(isOutage);
+  }
+
+  @Test
   void alertsNeedWhatTheyReadThroughOtherRules() {
     Rule first = rule(false, "a:1", "rate(x{job='j'}[5m])");
     Rule second = rule(false, "a:2", "sum(a:1)");
     Rule unread = rule(false, "a:22", "a:2");
 
-    assertThat(AlertInputs.find(List.of(first, second, unread, rule(true, "A", "a:2 > 1"))))
+    assertThat(
+            AlertInputs.find(List.of(first, second, unread, rule(true, "A", "a:2 > 1")), List.of()))
         .containsExactlyInAnyOrder("a:1", "a:2");
-    assertThat(AlertInputs.find(List.of(first, unread, rule(true, "A", "up or {job='j'}"))))
+    assertThat(
+            AlertInputs.find(List.of(first, unread, rule(true, "A", "up or {job='j'}")), List.of()))
         .containsExactlyInAnyOrder("a:1", "a:22");
   }
 

@@ -131,6 +131,14 @@ final class TenantRulesTest {
   }
 
   @Test
+  void namesThatTheStatusRepeatsAreLimited() throws Exception {
+    assertThat(load("named", "n", "{record: " + "r".repeat(257) + ", expr: nothing}"))
+        .startsWith("400")
+        .contains("more than 256 characters");
+    assertThat(load("named", "n".repeat(1_000), RULE)).startsWith("400").contains("shorten them");
+  }
+
+  @Test
   void rulesAreCompressedAndTakeOnlyTheTenantsShareOfTheStore() throws Exception {
     byte[] noise = new byte[400_000];
     new SplittableRandom(1).nextBytes(noise);
@@ -141,6 +149,10 @@ final class TenantRulesTest {
     assertThat(load("wordy", "first", large)).startsWith("202");
     assertThat(load("wordy", "second", large)).startsWith("400").contains("its share of the store");
     assertThat(get("wordy", "/rules/repeats").length()).isGreaterThan(900_000);
+
+    String plain = rule.formatted("ab".repeat(225_000));
+    assertThat(load("wordy", "repeats", plain, plain)).startsWith("202");
+    assertThat(load("wordy", "repeats", large)).as("fewer rules").startsWith("400");
   }
 
   @Test

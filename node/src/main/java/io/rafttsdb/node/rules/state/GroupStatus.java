@@ -30,11 +30,23 @@ public record GroupStatus(
 
   private static final int ALL_ERRORS_LENGTH_MAX = 512 << 10;
 
+  /** For each rule of a group; one that fails alone may use it all. */
+  private static final long TENANT_ERROR_LENGTH = 512;
+
   public GroupStatus {
     records = List.copyOf(records);
+    rules = cut(rules, ALL_ERRORS_LENGTH_MAX);
+  }
+
+  private static List<RuleStatus> cut(List<RuleStatus> rules, long allErrorsLengthMax) {
     long failed = rules.stream().filter(rule -> !rule.isOk()).count();
-    int lengthMax = (int) Math.max(1, ALL_ERRORS_LENGTH_MAX / Math.max(1, failed));
-    rules = rules.stream().map(rule -> rule.cutTo(lengthMax)).toList();
+    int lengthMax = (int) Math.max(1, allErrorsLengthMax / Math.max(1, failed));
+    return rules.stream().map(rule -> rule.cutTo(lengthMax)).toList();
+  }
+
+  /** With errors that stay within a tenant's share of the store, even if all its rules fail. */
+  GroupStatus ofTenant() {
+    return with(cut(rules, TENANT_ERROR_LENGTH * rules.size()), nanos);
   }
 
   /** The same status, with this error for each rule that has none. */

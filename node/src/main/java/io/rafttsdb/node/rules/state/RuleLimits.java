@@ -15,6 +15,11 @@ record RuleLimits(long memoryBytesMax) {
   /** A group usually takes up to four of the store's 100,000 keys. */
   private static final int GROUPS_OF_TENANTS_MAX = 20_000;
 
+  /** Leaves room for the longer keys of a group's alerts and samples. */
+  private static final int KEY_LENGTH_MAX = 1_000;
+
+  private static final int METRIC_LENGTH_MAX = 256;
+
   /** Tenants leave one part in this many of the memory to the operator's rules. */
   private static final int OPERATOR_SHARE = 8;
 
@@ -27,7 +32,22 @@ record RuleLimits(long memoryBytesMax) {
     }
   }
 
-  static void checkInterval(RuleGroup group) {
+  /** Of a tenant's group. Its status repeats these names, uncompressed, in the shared store. */
+  static void check(GroupKey key, RuleGroup group) {
+    if (key.slotKey().length() > KEY_LENGTH_MAX) {
+      throw new IllegalArgumentException(
+          "the names of a group and its namespace may have about "
+              + KEY_LENGTH_MAX
+              + " characters when percent-encoded: shorten them");
+    }
+    if (group.records().stream().anyMatch(name -> name.length() > METRIC_LENGTH_MAX)) {
+      throw new IllegalArgumentException(
+          "group \""
+              + group.name()
+              + "\" records a metric whose name has more than "
+              + METRIC_LENGTH_MAX
+              + " characters: shorten it");
+    }
     if (group.intervalMs() != 0 && group.intervalMs() < SlotPlan.TENANT_INTERVAL_MIN_MS) {
       throw new IllegalArgumentException(
           "group \""

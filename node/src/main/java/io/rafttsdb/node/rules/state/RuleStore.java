@@ -295,6 +295,13 @@ public final class RuleStore implements MetricSource {
       Target target, RequestBudget budget, Consumer<Map<String, RuleGroup>> edit)
       throws StoreUnavailable, InterruptedException {
     String tenant = target.tenant;
+    // A user's label may have any value, and this one becomes a part of keys.
+    if (!tenant.isEmpty() && !TenantSettings.isName(tenant)) {
+      throw new IllegalArgumentException(
+          "only a tenant whose name has "
+              + TenantSettings.NAME_FORM
+              + " can have rules: ask the operator for such a name");
+    }
     String key = KeyKind.RULES.key(tenant, target.namespace);
     String guardKey = GUARDS + tenant;
     // First, so that the rules are at least as new as the guard.
@@ -324,15 +331,18 @@ public final class RuleStore implements MetricSource {
       throw new IllegalArgumentException(
           "this cluster has no tenants: the setting tenant_label is not set");
     }
-    groups.values().forEach(RuleLimits::checkInterval);
+    groups
+        .values()
+        .forEach(
+            group -> RuleLimits.check(new GroupKey(tenant, target.namespace, group.name()), group));
     String value = text == null ? null : StoredNamespace.compressed(text);
     Size more =
         Size.of(groups.values(), value == null ? 0 : key.length() + value.length())
             .minus(before.size());
     Size own = owned(tenant).size();
     long rulesMax = target.isRestored ? 0 : tenants().rulesMaxOf(tenant);
-    // Fewer rules may compress worse, which must not prevent a delete.
-    if (more.rules() >= 0 || more.memoryBytes() > 0) {
+    // Fewer groups may compress worse, which must not prevent a delete.
+    if (!Set.copyOf(before.groups()).containsAll(groups.values())) {
       limits.checkTenant(tenant, rulesMax, more, own, all.sizeOfTenants);
     }
     boolean hasRules = own.plus(more).groups() > 0;

@@ -335,8 +335,9 @@ public final class SlotStore {
   }
 
   private Change change(GroupKey key, GroupStatus status) {
+    GroupStatus own = key.isOfTenant() ? status.ofTenant() : status;
     return new Change(
-        key.slotKey(), (hasSecondFormat() ? status : status.inFirstFormat()).json().toLine());
+        key.slotKey(), (hasSecondFormat() ? own : own.inFirstFormat()).json().toLine());
   }
 
   /** The last slot of a gap that has been filled or given up; 0 if there is none. */
