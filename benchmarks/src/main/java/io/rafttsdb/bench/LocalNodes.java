@@ -121,9 +121,13 @@ final class LocalNodes implements AutoCloseable {
         });
   }
 
+  void kill(int node) {
+    processes.get(node).kill();
+  }
+
   /** Kills a node, and starts it with an empty directory, to wait for {@code replace-node}. */
   void wipe(int node) throws IOException, InterruptedException {
-    processes.get(node).kill();
+    kill(node);
     DurableFiles.delete(data(node));
     processes.set(node, launch(node, "join = true"));
     awaitStart(node);
@@ -258,7 +262,8 @@ final class LocalNodes implements AutoCloseable {
   }
 
   ProcessTree tree() {
-    return new ProcessTree(processes.stream().map(ServerProcess::handle).toList());
+    return new ProcessTree(
+        processes.stream().filter(ServerProcess::isRunning).map(ServerProcess::handle).toList());
   }
 
   Path data(int node) {
