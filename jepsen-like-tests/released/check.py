@@ -35,11 +35,12 @@ def say(s):
     print(s, flush=True)
 
 
-def ask(port, path, params=(), post=False, timeout=60):
+def ask(port, path, params=(), post=False, timeout=60, tenant=None):
     """(status, answer); 0 where nobody answers."""
     enc = urllib.parse.urlencode(list(params))
     url = "http://127.0.0.1:%d%s" % (port, path)
-    req = urllib.request.Request(url + ("?" + enc if enc and not post else ""), data=enc.encode() if post else None)
+    req = urllib.request.Request(url + ("?" + enc if enc and not post else ""), data=enc.encode() if post else None,
+                                 headers={"X-Scope-OrgID": tenant} if tenant else {})
     try:
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(req, timeout=timeout) as r:
             return r.status, r.read()
@@ -85,6 +86,9 @@ def plain(kind, data):
     if kind == "tenant-settings":                        # not their series in the Head, which a new sample has cut off
         return {k: v for k, v in data["settings"].items() if k in ("tenant_label", "max_series_per_tenant", "max_series_overrides",
                                                                    "max_tenants", "max_tenant_label_bytes", "max_exemplars_per_tenant")}
+    if kind == "tenant-limits":
+        return {k: v for k, v in data["settings"].items() if k.startswith(("max_rules_per", "max_sample_rate_per", "max_query_samples_per",
+                                                                           "max_series_per", "max_series_overrides"))}
     if kind == "rules":
         return {g["file"] + "/" + g["name"]: [g["interval"]] + [[r["name"], r["query"], r.get("labels"), r.get("duration")] for r in g["rules"]]
                 for g in data["groups"]}
@@ -116,7 +120,7 @@ def answer(port, q):
     """Asks until it is answered (a cluster that has just started may say 503)."""
     end = time.monotonic() + WAIT
     while True:
-        st, body = ask(port, q["path"], [tuple(p) for p in q["params"]])
+        st, body = ask(port, q["path"], [tuple(p) for p in q["params"]], tenant=q.get("tenant"))
         if st == 200:
             j = json.loads(body)
             return plain(q["kind"], j.get("data", j))

@@ -17,7 +17,11 @@ import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.ServerProcess;
 import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -155,6 +159,33 @@ class MixedVersionsTest {
     assertThat(verify.awaitExit()).as(verify::describe).isZero();
 
     replace(cluster, newcomer, cluster.node(1), List.of(2, 3));
+    if (release.equals("0.3.0") && !runsRelease.test(newcomer.name())) {
+      assertThatTenantsRulesWaitForTheUpgrade(newcomer);
+    }
+  }
+
+  private static void assertThatTenantsRulesWaitForTheUpgrade(NodeProcess upgraded)
+      throws Exception {
+    change(upgraded, "settings?tenant_label=tenant");
+    HttpRequest rules =
+        HttpRequest.newBuilder(upgraded.http().resolve("/config/v1/rules/team"))
+            .header("X-Scope-OrgID", "shop")
+            .POST(BodyPublishers.ofString("{name: g, rules: []}"))
+            .build();
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      Answer answer =
+          await()
+              .atMost(LIMIT)
+              .until(
+                  () -> new Answer(http.send(rules, BodyHandlers.ofString())),
+                  each -> each.body.contains("rules of tenants yet"));
+      assertThat(answer.statusCode).isEqualTo(503);
+    }
+    assertThat(
+            upgraded
+                .request("POST", "/api/v1/admin/tsdb/remove_tenant?tenant=shop&dry_run=true")
+                .body())
+        .contains("nothing was removed");
   }
 
   private static void assertVersions(
