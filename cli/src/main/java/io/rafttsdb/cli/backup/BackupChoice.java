@@ -136,6 +136,14 @@ record BackupChoice(CommandSpec spec, @Nullable ClusterOptions cluster, boolean 
               + nameOne());
     }
     for (Entry skipped : others.subList(0, others.indexOf(newest.get()))) {
+      if (skipped.problem().equals(BackupCatalog.NOT_FETCHED)) {
+        return notDone(
+            "the newer backup "
+                + skipped.name()
+                + " is "
+                + skipped.problem()
+                + ". Try again, or name one with --from");
+      }
       say("skipping the newer backup " + skipped.name() + ": " + skipped.problem());
     }
     return choose(place.resolve(newest.get().name()));

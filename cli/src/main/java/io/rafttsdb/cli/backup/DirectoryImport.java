@@ -201,7 +201,8 @@ record DirectoryImport(
   /**
    * Leaves out other tenants' blocks; false if nothing is left, or it is in doubt whose they are.
    */
-  private boolean narrow(List<SourceBlock> blocks, String tenant, TenantChoice choice) {
+  private boolean narrow(List<SourceBlock> blocks, String tenant, TenantChoice choice)
+      throws IOException {
     boolean areOfTenants = blocks.stream().anyMatch(SourceBlock::hasTenant);
     if (areOfTenants) {
       blocks.removeIf(block -> !block.hasTenant() || !block.tenant().equals(tenant));
@@ -226,9 +227,19 @@ record DirectoryImport(
                 + " instead of --tenant");
         return false;
       }
-      if (supply instanceof BlockSupply.Local) {
-        checkOwner(block, choice);
-      }
+    }
+    // Each index of a bucket would be downloaded twice, so there the newest stands for all.
+    List<SourceBlock> checked =
+        supply instanceof BlockSupply.Local
+            ? blocks
+            : blocks.stream()
+                .max(Comparator.comparing(SourceBlock::end))
+                .filter(_ -> !isOnlyPlanned())
+                .stream()
+                .toList();
+    for (SourceBlock block : checked) {
+      supply.holdIndex(block.path(), Progress.hidden(cluster.command()));
+      checkOwner(block, choice);
     }
     return true;
   }

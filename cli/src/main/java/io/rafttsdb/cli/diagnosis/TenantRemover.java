@@ -107,7 +107,7 @@ record TenantRemover(ClusterOptions cluster, String tenant) {
       if (List.of(done).contains(answer.statusCode())) {
         return;
       }
-      String problem = ClusterOptions.readable(answer.statusCode(), answer.body());
+      String problem = ClusterOptions.problem(answer.statusCode(), answer.body());
       if (answer.statusCode() != 503 || deadline.isOver()) {
         throw new IOException("says: " + problem + ". To finish the removal, run this again");
       }

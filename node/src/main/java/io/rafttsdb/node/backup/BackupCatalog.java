@@ -2,6 +2,7 @@ package io.rafttsdb.node.backup;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.model.Ulid;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(BackupCatalog.Many.class)
 })
 public sealed interface BackupCatalog {
+
+  /** The problem of a backup that may well be intact. */
+  String NOT_FETCHED = "unreadable: the bucket did not hand out its description";
 
   /**
    * The directory is a backup.
@@ -70,10 +74,18 @@ public sealed interface BackupCatalog {
     Map<String, Entry> entries = new HashMap<>();
     boolean hasNewer = false;
     for (Map.Entry<String, BackupStore> each : byDate) {
-      // A restore must not pass over the newest because a request failed, nor stop at an old one.
       BackupStore store = each.getValue();
-      BackupDescription description =
-          (hasNewer ? store.fetched(each.getKey()) : store.readable(each.getKey())).orElse(null);
+      BackupDescription description;
+      try {
+        description = store.readable(each.getKey()).orElse(null);
+      } catch (BucketFailure e) {
+        if (!hasNewer) {
+          throw e; // an old one, as under a retired key, does not hide the others
+        }
+        order.add(each.getKey(), null);
+        entries.put(each.getKey(), new Entry(each.getKey(), "", 0, 0, NOT_FETCHED));
+        continue;
+      }
       order.add(each.getKey(), description);
       Entry entry = entry(store, each.getKey(), description);
       entries.put(each.getKey(), entry);
