@@ -307,7 +307,10 @@ groups:
       - alert: RaftTsdbAlertsUntold
         expr: |-
           increase(prometheus_notifications_errors_total{job="raft-tsdb"}[10m]) > 0
-          and increase(prometheus_notifications_sent_total{job="raft-tsdb"}[10m]) == 0
+          and (
+            increase(prometheus_notifications_sent_total{job="raft-tsdb"}[10m]) == 0
+            or max_over_time(raft_tsdb_alertmanager_up{job="raft-tsdb"}[10m]) == 0
+          )
           unless on (job, instance) up{job="raft-tsdb"} == 0
         for: 5m
         labels: { severity: critical }

@@ -58,6 +58,10 @@ RaftTsdbBackupOld: { raft_tsdb_backup_newest_timestamp_seconds: "0x66", raft_tsd
 RaftTsdbAlertsUntold:
   prometheus_notifications_errors_total{alertmanager="m"}: 0+1x14
   prometheus_notifications_sent_total{alertmanager="m"}: 7x14
+"RaftTsdbAlertsUntold: only the tenants' alerts get through":
+  prometheus_notifications_errors_total{alertmanager="m"}: 0+1x14
+  prometheus_notifications_sent_total{alertmanager="m"}: 7+1x14
+  raft_tsdb_alertmanager_up{alertmanager="m"}: 0 0x13
 RaftTsdbRulesFail: { prometheus_rule_evaluation_failures_total: 0+1x24 }
 "RaftTsdbRulesFail: a group that is evaluated rarely": { 'raft_tsdb_rule_groups{health="err"}': 1x22 }
 RaftTsdbRulesLate: { prometheus_rule_group_iterations_missed_total: 0 1 1 }

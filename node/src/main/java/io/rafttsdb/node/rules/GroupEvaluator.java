@@ -167,8 +167,9 @@ final class GroupEvaluator {
     }
     examinedResumedMs = resumedMs;
     RuleStore store = context.store();
-    if (SlotChoice.showOutage(
-        store.appliedOfAll(), state.slotsOfAll(), store.settings(), nowMs, resumedMs)) {
+    Map<GroupKey, Slot> slots = state.slotsOfAll();
+    slots.values().forEach(each -> backlog.outageEnded(each.status().carryover().outageMs()));
+    if (SlotChoice.showOutage(store.appliedOfAll(), slots, store.settings(), nowMs, resumedMs)) {
       backlog.outageEnded(resumedMs);
     }
   }
@@ -228,6 +229,9 @@ final class GroupEvaluator {
     boolean run() throws ApiError, StoreUnavailable, InterruptedException {
       boolean mayWait = memory.mayWait(beginNanos);
       long resumedMs = backlog.resumedMs(nowMs);
+      if (key.isOfTenant() && nowMs < resumedMs) {
+        return false; // its commit would hide the outage during which it began
+      }
       SlotChoice choice = SlotChoice.next(plan, earlier, nowMs, resumedMs, mayWait);
       lookForOutage(resumedMs, nowMs);
       if (choice.isAfterOutage() && !key.isOfTenant()) {

@@ -64,7 +64,7 @@ record SlotChoice(long slotMs, long missed, @Nullable Gap skipped, boolean isAft
 
   /**
    * Whether the last slots show that the cluster was down. A tenant's group may be late because of
-   * the tenant's other rules, so it counts only if no group at all has gone on.
+   * the tenant's other rules, so it counts only if no evaluation at all has begun.
    */
   static boolean showOutage(
       List<StoredGroup> groups,
@@ -75,7 +75,7 @@ record SlotChoice(long slotMs, long missed, @Nullable Gap skipped, boolean isAft
     boolean isQuiet =
         slots.values().stream()
             .allMatch(slot ->
-                slot.status().isAheadOf(nowMs) || nowMs - slot.status().finishedMs() >= OUTAGE_MS);
+                slot.status().isAheadOf(nowMs) || nowMs - slot.status().evaluatedMs() >= OUTAGE_MS);
     for (StoredGroup each : groups) {
       Slot last = slots.get(each.key());
       if (last != null

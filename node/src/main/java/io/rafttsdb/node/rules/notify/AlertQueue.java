@@ -33,10 +33,14 @@ final class AlertQueue {
 
   private long bytes;
   private long dropped;
-  private long turnsSinceRetry;
+  private long turnsBeforeRetry;
 
   /** Alerts of one tenant; at least one. */
-  record Batch(String tenant, List<Notification> alerts) {}
+  record Batch(String tenant, List<Notification> alerts) {
+    boolean hasOperators() {
+      return alerts.stream().anyMatch(Notification::isOperators);
+    }
+  }
 
   private static final class Lane {
     final String tenant;
@@ -102,11 +106,11 @@ final class AlertQueue {
 
   /**
    * Waits for the first alerts of the tenant whose turn it is. A retry may take seconds, so the
-   * tenants that have not failed get a whole round between two of them.
+   * tenants that have not failed get a whole round after each failure.
    */
   synchronized Batch next() throws InterruptedException {
     while (true) {
-      boolean retriesFirst = turnsSinceRetry >= lanes.size();
+      boolean retriesFirst = turnsBeforeRetry <= 0;
       Batch batch = next(retriesFirst);
       batch = batch == null ? next(!retriesFirst) : batch;
       if (batch != null) {
@@ -130,7 +134,7 @@ final class AlertQueue {
         List<Notification> alerts = first(lane);
         if (!alerts.isEmpty()) {
           lanes.putLast(lane.tenant, lane);
-          turnsSinceRetry = hasFailed ? 0 : turnsSinceRetry + 1;
+          turnsBeforeRetry -= hasFailed ? 0 : 1;
           return new Batch(lane.tenant, alerts);
         }
         all.remove();
@@ -187,7 +191,10 @@ final class AlertQueue {
       return;
     }
     lane.resumeNanos = System.nanoTime() + pause.toNanos();
-    lane.hasFailed = true;
+    lane.hasFailed = !batch.alerts.stream().allMatch(Notification::isOperators);
+    if (lane.hasFailed) {
+      turnsBeforeRetry = lanes.values().stream().filter(each -> !each.hasFailed).count();
+    }
     lane.isRefused = isRefused;
     for (Notification each : batch.alerts) {
       Place place = takeUnlessReplaced(lane, each);

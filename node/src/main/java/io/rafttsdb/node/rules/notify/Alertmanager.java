@@ -69,6 +69,9 @@ public final class Alertmanager implements AutoCloseable {
   /** Null until something has been sent. */
   private volatile @Nullable Boolean works;
 
+  /** A tenant's success must not hide this. Owned by the thread. */
+  private boolean failsOperator;
+
   private final LongAdder errors = new LongAdder();
   private final LongAdder refused = new LongAdder();
 
@@ -122,15 +125,15 @@ public final class Alertmanager implements AutoCloseable {
       Answer answer = client.post(json(batch.alerts()), batch.tenant());
       if (answer.status() / 100 == SUCCESS_CLASS) {
         sent.add(size);
-        works = true;
+        failsOperator &= !batch.hasOperators();
+        works = !failsOperator;
         refusedMs.remove(batch.tenant());
         queue.remove(batch);
         return true;
       }
       return rejected(batch, answer);
     } catch (IOException | RuntimeException e) { // no failure may end the thread
-      errors.add(size);
-      works = false;
+      countError(batch);
       failed.log("failed to receive " + size + " alerts; retrying: " + FailureText.of(e));
       return false;
     }
@@ -146,7 +149,7 @@ public final class Alertmanager implements AutoCloseable {
     boolean hitsOperator =
         isInvalid
             ? batch.alerts().stream().allMatch(Notification::isOperators)
-            : batch.alerts().stream().anyMatch(Notification::isOperators);
+            : batch.hasOperators();
     boolean isOfTenant = !hitsOperator && isClientError && answer.status() != UNAUTHORIZED;
     String text =
         (isInvalid ? "rejected some or all of " : "rejected ")
@@ -157,8 +160,7 @@ public final class Alertmanager implements AutoCloseable {
       refused.add(size);
       ofTenant.log(text);
     } else {
-      errors.add(size);
-      works = false;
+      countError(batch);
       (isInvalid ? invalid : failed).log(text);
     }
     if (isInvalid) {
@@ -167,6 +169,12 @@ public final class Alertmanager implements AutoCloseable {
       queue.postpone(batch, hasTenant ? TENANT_PAUSE : RETRY_PAUSE, isOfTenant);
     }
     return isClientError;
+  }
+
+  private void countError(Batch batch) {
+    errors.add(batch.alerts().size());
+    failsOperator |= batch.hasOperators();
+    works = false;
   }
 
   private static byte[] json(List<Notification> batch) {
@@ -184,7 +192,7 @@ public final class Alertmanager implements AutoCloseable {
     if (worked != null) {
       sink.gauge(
           "raft_tsdb_alertmanager_up",
-          "Whether the Alertmanager took the last alerts sent to it.",
+          "Whether the Alertmanager took the last alerts sent to it, and the operator's last.",
           worked ? 1 : 0);
     }
     sink.counter(

@@ -249,25 +249,34 @@ final class AlertmanagerTest {
   @ParameterizedTest
   @ValueSource(ints = {400, 404})
   void theOperatorsAlertCountsAsAnErrorWhateverItsTenant(int status) {
-    try (Alertmanager queue = answering(HEAP_BYTES, _ -> status)) {
-      queue.enqueue(alerts("platform", "", 0, 1, "text"));
-      await().until(() -> metric(queue, "prometheus_notifications_errors_total") > 0);
+    try (Alertmanager queue = answering(HEAP_BYTES, body -> body.contains("bad") ? status : 200)) {
+      queue.enqueue(alerts("platform", "", 0, 1, "bad"));
+      queue.enqueue(alerts("shop", 0, 1, "good"));
+      await().until(() -> metric(queue, "prometheus_notifications_sent_total") == 1);
+      assertThat(metric(queue, "prometheus_notifications_errors_total")).isPositive();
+      assertThat(metric(queue, "raft_tsdb_alertmanager_up")).isZero();
     }
   }
 
   @Test
-  void theOthersGetAWholeRoundBetweenTwoRetries() throws InterruptedException {
+  void theOthersGetARoundAfterEachFailureButARecoveryWaitsForNobody() throws InterruptedException {
     AlertQueue queue = new AlertQueue(InstantSource.fixed(Instant.EPOCH), HEAP_BYTES);
-    for (String failing : List.of("a", "b")) {
-      var _ = queue.add(alerts(failing, 0, 1, "text"));
-      queue.postpone(queue.next(), Duration.ZERO, false);
+    for (String tenant : List.of("a", "b", "c", "d", "e")) {
+      var _ = queue.add(alerts(tenant, 0, 1, "text"));
     }
-    var _ = queue.add(alerts("c", 0, 1, "text"));
     StringBuilder turns = new StringBuilder();
-    for (int turn = 0; turn < 12; turn++) {
-      turns.append(queue.next().tenant());
+    for (int turn = 0; turn < 17; turn++) {
+      AlertQueue.Batch batch = queue.next();
+      turns.append(batch.tenant());
+      if (batch.tenant().compareTo("d") < 0) {
+        if (turn < 12) {
+          queue.postpone(batch, Duration.ZERO, false);
+        } else {
+          queue.remove(batch);
+        }
+      }
     }
-    assertThat(turns).contains("accc", "bccc").doesNotContain("ab", "ba");
+    assertThat(turns).hasToString("abcde" + "ade" + "bde" + "cde" + "abc");
   }
 
   @Test
