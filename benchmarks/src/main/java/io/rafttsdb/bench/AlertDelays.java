@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
@@ -48,11 +49,11 @@ final class AlertDelays implements AutoCloseable {
   }
 
   /** The delays of the alerts that were due after one time, and up to another. */
-  long[] millis(long afterMs, long upToMs) {
+  LongSummaryStatistics millis(long afterMs, long upToMs) {
     return arrivalsMs.entrySet().stream()
         .filter(each -> each.getKey().dueMs > afterMs && each.getKey().dueMs <= upToMs)
         .mapToLong(each -> each.getValue() - each.getKey().dueMs)
-        .toArray();
+        .summaryStatistics();
   }
 
   @Override

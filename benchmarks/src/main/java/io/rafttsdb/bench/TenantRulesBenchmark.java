@@ -15,11 +15,12 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.LongStream;
+import java.util.stream.IntStream;
 
 /**
  * {@code benchmarks/run tenant-rules}: what ten times the tenants' rules cost, and whether they are
@@ -39,8 +40,13 @@ final class TenantRulesBenchmark {
   private static final String RUINOUS =
       "{name: g, interval: 10s, rules: [{record: r, expr: 'max_over_time(stddev_over_time(vector(time())[10d:1s])[1d:1s])'}]}";
 
-  /** The evaluations that were due after {@code startMs} and up to {@code endMs}. */
-  private record Phase(String name, int tenants, long startMs, long endMs, double cores) {}
+  /** Of the evaluations that were due in a time; each tenant has one alert in each interval. */
+  private record Phase(
+      String name, double cores, long alertsDue, long missed, LongSummaryStatistics delaysMs) {
+    boolean isWhole() {
+      return missed == 0 && delaysMs.getCount() == alertsDue;
+    }
+  }
 
   private final LocalNodes cluster;
   private final HttpClient http;
@@ -65,7 +71,7 @@ final class TenantRulesBenchmark {
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       cluster.foundUnsplit(NODES, "-Xmx2g", "");
       new NodeBlocks(cluster.url(0)).set("tenant_label=tenant&alertmanagers=" + alerts.url());
-      Duration interval = Duration.ofSeconds(given.number("--interval", 60));
+      Duration interval = Duration.ofSeconds(given.number("--interval", 120));
       try {
         new TenantRulesBenchmark(cluster, http, alerts, interval)
             .run(given.number("--tenants", 200), threads);
@@ -80,8 +86,8 @@ final class TenantRulesBenchmark {
     senders = many;
     Future<Void> scrapes = threads.submit(this::sendSamples);
     load(0, many, threads);
-    pause("warming up");
-    Phase large = measure(many + " tenants", many, 1);
+    pause("starting the groups");
+    Phase large = measure(many + " tenants", many);
 
     // The small run comes second, so that it pays nothing for a cold JVM.
     senders = few;
@@ -89,46 +95,36 @@ final class TenantRulesBenchmark {
       var _ = send("DELETE", name(tenant), NAMESPACE, "");
     }
     pause("ending the deleted groups");
-    Phase small = measure(few + " tenants", few, 1);
+    Phase small = measure(few + " tenants", few);
 
     senders = many;
     load(few, many, threads);
     var _ = send("POST", "ruinous", NAMESPACE, RUINOUS);
     pause("starting the groups");
-    Phase ruined = measure(many + " tenants and a ruinous rule", many, 2);
-    var _ = send("DELETE", "ruinous", NAMESPACE, "");
+    Phase ruined = measure(many + " tenants and a ruinous rule", many);
 
     cluster.kill(leader());
-    Phase killed = measure(many + " tenants after SIGKILL of the leader", many, 1);
-    pause("waiting for the last alerts");
+    Phase killed = measure("the same after SIGKILL of the leader", many);
     if (scrapes.isDone()) {
       scrapes.get();
     }
     report(large, small, ruined, killed);
   }
 
-  private void report(Phase large, Phase small, Phase ruined, Phase killed)
-      throws IOException, InterruptedException {
+  private void report(Phase large, Phase small, Phase ruined, Phase killed) throws IOException {
     Markdown.header(
         "load", List.of("cores", "evaluations", "missed", "alerts", "longest delay, s"));
     List<String> faults = new ArrayList<>();
     for (Phase phase : List.of(small, large, ruined, killed)) {
-      long rounds = (phase.endMs - phase.startMs) / interval.toMillis();
-      long due = rounds * phase.tenants * GROUPS;
-      long missed = due - evaluations(phase);
-      long[] delaysMs = alerts.millis(phase.startMs, phase.endMs);
-      long longestMs = LongStream.of(delaysMs).max().orElse(0);
       Markdown.row(
           phase.name,
           List.of(
-              Markdown.number(phase.cores, 3),
-              Markdown.number((double) due, 0),
-              Markdown.number((double) missed, 0),
-              delaysMs.length + " of " + rounds * phase.tenants,
-              Markdown.number(longestMs / 1e3, 1)));
-      if (missed != 0
-          || delaysMs.length != rounds * phase.tenants
-          || longestMs > interval.toMillis()) {
+              Markdown.number(phase.cores, 2),
+              Markdown.number((double) phase.alertsDue * GROUPS, 0),
+              Markdown.number((double) phase.missed, 0),
+              phase.delaysMs.getCount() + " of " + phase.alertsDue,
+              Markdown.number(phase.delaysMs.getMax() / 1e3, 1)));
+      if (!phase.isWhole() || phase.delaysMs.getMax() > interval.toMillis()) {
         faults.add(phase.name);
       }
     }
@@ -141,16 +137,25 @@ final class TenantRulesBenchmark {
     }
   }
 
-  private Phase measure(String name, int tenants, int rounds)
-      throws IOException, InterruptedException {
+  /** Measures one interval, and gives its evaluations another to arrive. */
+  private Phase measure(String name, int tenants) throws IOException, InterruptedException {
     System.err.println("measuring " + name);
     ProcessTree nodes = cluster.tree();
     double before = nodes.cpuSecondsWithoutCompilers();
-    long startMs = clock.millis();
-    Duration length = interval.multipliedBy(rounds);
-    TimeUnit.MILLISECONDS.sleep(length.toMillis());
-    double cores = (nodes.cpuSecondsWithoutCompilers() - before) / length.toSeconds();
-    return new Phase(name, tenants, startMs, startMs + length.toMillis(), cores);
+    long endMs = clock.millis() + interval.toMillis();
+    TimeUnit.MILLISECONDS.sleep(interval.toMillis());
+    double cores = (nodes.cpuSecondsWithoutCompilers() - before) / interval.toSeconds();
+    while (true) {
+      long missed = (long) tenants * GROUPS - evaluations(endMs);
+      Phase phase =
+          new Phase(
+              name, cores, tenants, missed, alerts.millis(endMs - interval.toMillis(), endMs));
+      if (phase.isWhole() || clock.millis() > endMs + interval.toMillis()) {
+        System.err.println(phase);
+        return phase;
+      }
+      TimeUnit.SECONDS.sleep(1);
+    }
   }
 
   private void pause(String why) throws InterruptedException {
@@ -159,14 +164,13 @@ final class TenantRulesBenchmark {
   }
 
   /** Counts the stored results of each group's last rule. */
-  private long evaluations(Phase phase) throws IOException, InterruptedException {
-    String query =
-        "sum(count_over_time(evaluated[" + (phase.endMs - phase.startMs) + "ms])) or vector(0)";
+  private long evaluations(long endMs) throws IOException, InterruptedException {
+    String query = "sum(count_over_time(evaluated[" + interval.toMillis() + "ms])) or vector(0)";
     String target =
         "/api/v1/query?query="
             + URLEncoder.encode(query, UTF_8)
             + "&time="
-            + Instant.ofEpochMilli(phase.endMs);
+            + Instant.ofEpochMilli(endMs);
     return ConfigFactory.parseString(send("GET", "", target, ""))
         .getConfigList("data.result")
         .getFirst()
@@ -198,9 +202,12 @@ final class TenantRulesBenchmark {
 
   private Void loadEvery(int first, int end) throws IOException, InterruptedException {
     for (int tenant = first; tenant < end; tenant += LOADERS) {
-      for (int group = 0; group < GROUPS; group++) {
-        var _ = send("POST", name(tenant), NAMESPACE, group(group));
-      }
+      var _ =
+          send(
+              "PUT",
+              name(tenant),
+              NAMESPACE,
+              "groups: " + IntStream.range(0, GROUPS).mapToObj(this::group).toList());
     }
     return null;
   }

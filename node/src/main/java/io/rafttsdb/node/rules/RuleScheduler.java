@@ -68,6 +68,9 @@ final class RuleScheduler implements AutoCloseable {
   /** A member that answers also gets the time that the last slot took, up to this much. */
   private static final Duration TAKEOVER_EXTRA_MAX = Duration.ofSeconds(15);
 
+  /** And for a tenant's group half of its interval, up to this much. */
+  private static final Duration TENANT_PATIENCE_MAX = Duration.ofMinutes(1);
+
   /** Retry interval while the storage is unavailable or inputs are missing. */
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
@@ -215,7 +218,9 @@ final class RuleScheduler implements AutoCloseable {
     }
     Duration pause =
         last.size() == groups.size() && jobs.deleted.isEmpty() ? pause(busy, last) : stayActive();
-    busy.forEach(group -> agenda.add(group, nowMs));
+    // Thousands of tenants' groups may wait at once, and none has an interval below 10 s.
+    busy.forEach(group ->
+        agenda.add(group, nowMs + (group.key().isOfTenant() ? REST_PERIOD.toMillis() : 0)));
     return pause;
   }
 
@@ -404,6 +409,10 @@ final class RuleScheduler implements AutoCloseable {
       if (!order.getFirst().equals(self) && reachable.get().contains(order.getFirst())) {
         sinceMs += Math.min(before.status().nanos() / 1_000_000, TAKEOVER_EXTRA_MAX.toMillis());
       }
+    }
+    // A queue of tenants' groups would only grow if every member evaluated each of them.
+    if (group.key().isOfTenant() && reachable.get().contains(order.getFirst())) {
+      sinceMs += Math.min(plan.intervalMs() / 2, TENANT_PATIENCE_MAX.toMillis());
     }
     return order.getFirst().equals(self)
         || nowMs - sinceMs >= order.indexOf(self) * TAKEOVER_DELAY.toMillis();
