@@ -252,7 +252,8 @@ final class IncidentCommandsTest {
     assertThat(cluster.values("logins")).hasSize(6);
     assertThat(cluster.ran("tenants", "gone", "--remove", "--yes"))
         .contains("Removed tenant gone", "still names it");
-    assertThat(cluster.ran("tenants", "gone", "--remove", "--yes")).contains("of 0 metrics");
+    assertThat(cluster.ran("tenants", "gone", "--remove", "--yes"))
+        .contains("of 0 metrics", "check its name");
     assertThat(cluster.ran("export", "logins")).contains("shop").doesNotContain("gone");
     assertThat(cluster.nodes.get(1, "/api/v1/metadata").body()).doesNotContain("of-gone");
   }

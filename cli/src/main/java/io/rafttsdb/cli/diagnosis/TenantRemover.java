@@ -39,7 +39,7 @@ record TenantRemover(ClusterOptions cluster, String tenant) {
       return ExitCode.NOT_DONE;
     }
     SortedMap<String, List<RuleGroup>> rules = rules();
-    preview(rules);
+    boolean isKnown = preview(rules);
     if (!isConfirmed
         && !Terminal.confirms("Only a backup can bring them back. Remove?", cluster::say)) {
       return ExitCode.NOT_DONE;
@@ -51,7 +51,12 @@ record TenantRemover(ClusterOptions cluster, String tenant) {
     retry(removal(), 204);
     cluster.say("Deleted the samples, exemplars and metadata. Rewriting the blocks that had them.");
     BlockCleaning.await(cluster);
-    cluster.say("Removed tenant " + tenant + ". A sender that still names it will bring it back.");
+    cluster.say(
+        isKnown
+            ? "Removed tenant " + tenant + ". A sender that still names it will bring it back."
+            : "warning: tenant "
+                + tenant
+                + " had no rules and no samples. Unless you are repeating a removal, check its name.");
     cluster
         .settings()
         .forEach((name, value) -> {
@@ -79,7 +84,8 @@ record TenantRemover(ClusterOptions cluster, String tenant) {
 
   record Names(List<String> data) {}
 
-  private void preview(SortedMap<String, List<RuleGroup>> rules)
+  /** Returns whether there is anything to show. */
+  private boolean preview(SortedMap<String, List<RuleGroup>> rules)
       throws IOException, InterruptedException {
     List<String> metrics =
         cluster
@@ -95,6 +101,7 @@ record TenantRemover(ClusterOptions cluster, String tenant) {
             + " and samples of "
             + Humanize.count(metrics.size(), "metric")
             + ". They will be removed for all time, with its exemplars and metadata.");
+    return !rules.isEmpty() || !metrics.isEmpty();
   }
 
   /** Repeats a request while the cluster answers 503, and says why it waits. */

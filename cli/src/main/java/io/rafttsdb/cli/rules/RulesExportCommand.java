@@ -98,9 +98,14 @@ final class RulesExportCommand implements Callable<Integer>, ClusterOptions.Acts
     if (state == null) {
       throw cluster.usage("--from: " + from + " is from an earlier release, which saved no rules");
     }
-    return cluster
-        .tenant()
-        .map(name -> state.tenantRules().getOrDefault(name, new TreeMap<>()))
-        .orElse(state.rules());
+    String tenant = cluster.tenant().orElse("");
+    if (!state.tenantRules().isEmpty() && !state.tenantRules().containsKey(tenant)) {
+      cluster.say(
+          "note: with --tenant, the backup has the rules of "
+              + String.join(", ", state.tenantRules().keySet()));
+    }
+    return tenant.isEmpty()
+        ? state.rules()
+        : state.tenantRules().getOrDefault(tenant, new TreeMap<>());
   }
 }

@@ -45,9 +45,15 @@ final class RulesListCommand implements Callable<Integer>, ClusterOptions.ActsAs
     List<JsonObject> groups =
         JsonObject.parse(body.getBytes(UTF_8)).object("data").list("groups", group -> group);
     if (groups.isEmpty()) {
-      out.println("The cluster has no rules. To load those of a file that Prometheus reads:");
+      out.println(
+          cluster.tenant().map(name -> "Tenant " + name).orElse("The cluster")
+              + " has no rules. To load those of a file that Prometheus reads:");
       out.println();
-      out.println(ProgramName.example("  raft-tsdb rules load FILE") + " --url " + cluster.url());
+      out.println(
+          ProgramName.example("  raft-tsdb rules load FILE")
+              + cluster.tenant().map(name -> " --tenant " + name).orElse("")
+              + " --url "
+              + cluster.url());
       return ExitCode.OK;
     }
     TextTable table =

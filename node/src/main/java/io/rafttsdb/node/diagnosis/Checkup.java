@@ -286,7 +286,7 @@ final class Checkup {
           if (!works) {
             alarm(
                 "The Alertmanager " + address + " did not take the last alerts",
-                "Check that it runs, and the setting alertmanagers.",
+                "The nodes' logs have its answer. Check that it runs, and the setting alertmanagers.",
                 "rules");
           }
         });

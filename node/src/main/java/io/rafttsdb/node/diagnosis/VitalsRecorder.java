@@ -20,6 +20,7 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantLimit;
 import io.rafttsdb.storage.api.TenantSettings;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -27,9 +28,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -159,17 +163,27 @@ public final class VitalsRecorder implements AutoCloseable {
       return; // what it applies now happened long ago
     }
     if (!states.isEmpty()) {
-      settings.forEach((name, value) -> {
-        if (!before.getOrDefault(name, value).equals(value)) {
+      Set<String> names = new LinkedHashSet<>(settings.keySet());
+      names.addAll(before.keySet());
+      for (String name : names) {
+        // Only a tenant's override comes and goes; other settings are absent while unknown.
+        String old = before.get(name);
+        String now = settings.get(name);
+        boolean isKnown =
+            (old != null && now != null)
+                || (TenantLimit.overriddenBy(name) != null
+                    && before.containsKey(TenantSettings.LABEL)
+                    && settings.containsKey(TenantSettings.LABEL));
+        if (isKnown && !Objects.equals(old, now)) {
           note(
               "the setting "
                   + name
                   + " has changed from "
-                  + Quoting.quote(Caller.claim(before.get(name)))
+                  + Quoting.quote(Caller.claim(Objects.toString(old, "")))
                   + " to "
-                  + Quoting.quote(value));
+                  + Quoting.quote(Objects.toString(now, "")));
         }
-      });
+      }
     }
     noteChange(
         "the members are ",

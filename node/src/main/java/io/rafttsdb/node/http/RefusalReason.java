@@ -29,8 +29,9 @@ public enum RefusalReason {
   WRONG_SECRET("Give the sender a user's present secret; `raft-tsdb user` makes one."),
   FORBIDDEN("Give the user the role send, and the tenant that it names, if any."),
   TOO_LARGE("Make the sender's batches smaller."),
-  MALFORMED("Check the sender's URL, protocol and compression."),
-  UNAVAILABLE("The sender should retry. If this goes on, see `raft-tsdb overview`."),
+  MALFORMED(
+      "Check the sender's URL, protocol, compression and, with tenants, its header X-Scope-OrgID."),
+  UNAVAILABLE("The sender should retry. If this goes on, see `raft-tsdb status` and the example."),
   RATE_LIMIT(
       "The sender should retry, and falls behind while this goes on. Send fewer samples, or raise the setting max_sample_rate_per_tenant, for this tenant or for all.");
 

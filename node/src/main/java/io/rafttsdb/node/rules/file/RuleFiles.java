@@ -35,13 +35,16 @@ public final class RuleFiles {
   /** A first line that gives the namespace, URL-encoded, where the file's name can't. */
   private static final String NAMESPACE_LINE = "# raft-tsdb namespace: ";
 
+  /** Where the files of cortextool and mimirtool give it. */
+  static final String NAMESPACE_FIELD = "namespace";
+
   private static final int STEM_LENGTH_MAX = 100;
 
   private RuleFiles() {}
 
   /**
-   * Reads the groups by namespace, which is the file name without its extension unless the first
-   * line gives another.
+   * Reads the groups by namespace, which is the file name without its extension unless the file
+   * gives another.
    *
    * @param places files; directories, for their {@code .yml} and {@code .yaml} files; or globs such
    *     as {@code rules/*.yml}
@@ -169,7 +172,8 @@ public final class RuleFiles {
 
   private static String namespace(Path file) throws IOException, ConfigError {
     // A pipe can be read only once.
-    String first = Files.isRegularFile(file) ? text(file).lines().findFirst().orElse("") : "";
+    String text = Files.isRegularFile(file) ? text(file) : "";
+    String first = text.lines().findFirst().orElse("");
     if (first.startsWith(NAMESPACE_LINE)) {
       try {
         return URLDecoder.decode(first.substring(NAMESPACE_LINE.length()).strip(), UTF_8);
@@ -179,6 +183,6 @@ public final class RuleFiles {
     }
     String name = String.valueOf(file.getFileName());
     int dot = name.lastIndexOf('.');
-    return dot <= 0 ? name : name.substring(0, dot);
+    return RuleReader.namespace(text).orElse(dot <= 0 ? name : name.substring(0, dot));
   }
 }

@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -115,6 +116,19 @@ public final class RuleReader {
   public static List<RuleGroup> stored(Node groups) {
     RuleReader reader = new RuleReader("", Feature.none(), Checks.NONE, RequestBudget.UNLIMITED);
     return reader.end(reader.groups(groups, groups));
+  }
+
+  /** Empty also if the text is no YAML; reading its groups then says why. */
+  static Optional<String> namespace(String yaml) {
+    RuleReader reader =
+        new RuleReader(yaml, Feature.none(), Checks.SYNTAX, RequestBudget.UNLIMITED);
+    try {
+      return Optional.ofNullable(reader.compose())
+          .map(root -> reader.peek(root, RuleFiles.NAMESPACE_FIELD))
+          .filter(name -> !name.isEmpty());
+    } catch (RuleError _) {
+      return Optional.empty();
+    }
   }
 
   private List<RuleGroup> file() {
@@ -301,6 +315,7 @@ public final class RuleReader {
     for (NodeTuple pair : merged(node)) {
       if (pair.getKeyNode() instanceof ScalarNode key
           && !known.contains(key.getValue())
+          && !(known.equals(FILE_FIELDS) && key.getValue().equals(RuleFiles.NAMESPACE_FIELD))
           && !(known.equals(GROUP_FIELDS) && FOREIGN_GROUP_FIELDS.contains(key.getValue()))) {
         String meant = Spelling.closest(key.getValue(), known, SUGGESTED_DISTANCE_MAX);
         fault(
