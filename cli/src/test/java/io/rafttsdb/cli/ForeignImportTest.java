@@ -230,8 +230,10 @@ final class ForeignImportTest {
     block(bucket, "'labels': {'__compactor_shard_id__': '2_of_2'}", "sharded:2", 0, 30);
     assertThat(cluster.ran("import", "" + bucket, "--label=replica=")).contains("2 imported");
     for (int id = 0; id < 2; id++) {
-      String part = "'extensions': {'partition_info': {'partition_id': %d, 'partition_count': 2}}";
-      block(bucket.resolve("cortex"), part.formatted(id), "parted:" + id, 0, 30);
+      String part =
+          "'extensions': {'partition_info': {'partition_id': %d, 'partition_count': 2}}"
+              .formatted(id);
+      block(bucket.resolve("cortex"), part, "parted:" + id, 0, 30);
     }
     assertThat(cluster.ran("import", bucket + "/cortex", "--label=replica="))
         .contains("2 imported");

@@ -330,6 +330,11 @@ final class RouteRows {
         "GET /api/v1/status/buildinfo",
         "GET /api/v1/status/walreplay");
     fixed(
+        "only names the right path",
+        "GET /api/v1/rules/{names...}",
+        "POST /api/v1/rules/{names...}",
+        "DELETE /api/v1/rules/{names...}");
+    fixed(
         "reports a fixed set of values",
         "GET /api/v1/status/tenants",
         "GET /-/healthy",

@@ -198,12 +198,6 @@ final class RuleRows {
     rows.add(
         file("PUT", restore + "/t", "too long", _ -> "a".repeat(Limits.TIMES * RuleFile.LENGTH_MAX))
             .covering("PUT " + restore + "/{names...}"));
-    for (String method : List.of("GET", "POST", "DELETE")) {
-      String route = method + " /api/v1/rules/{names...}";
-      rows.add(
-          Row.of(route + ": only a hint", Setup.EMPTY, _ -> Request.of(method, "/api/v1/rules/n"))
-              .covering(route));
-    }
     String path = PATHS.getFirst();
     rows.add(
         file(
