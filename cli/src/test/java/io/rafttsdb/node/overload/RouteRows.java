@@ -458,6 +458,7 @@ final class RouteRows {
     return route
         .substring(route.indexOf(' ') + 1)
         .replace("{name}", "id")
+        .replace("{names...}", "team")
         .replace("{ulid}", ULID)
         .replace("{step}", "status");
   }
