@@ -229,8 +229,8 @@ final class GroupEvaluator {
     boolean run() throws ApiError, StoreUnavailable, InterruptedException {
       boolean mayWait = memory.mayWait(beginNanos);
       long resumedMs = backlog.resumedMs(nowMs);
-      if (key.isOfTenant() && nowMs < resumedMs) {
-        return false; // its commit would hide the outage during which it began
+      if (nowMs < resumedMs && context.store().tenants().isOn()) {
+        return false; // it began during an outage, which its commit would hide from the tenants
       }
       SlotChoice choice = SlotChoice.next(plan, earlier, nowMs, resumedMs, mayWait);
       lookForOutage(resumedMs, nowMs);

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.rules.file;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.rules.file.RuleFile.RuleError;
@@ -12,6 +13,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -54,9 +56,13 @@ public final class RuleFiles {
   public static SortedMap<String, List<RuleGroup>> read(List<String> places)
       throws IOException, ConfigError {
     SortedMap<String, Path> files = new TreeMap<>();
+    Map<Path, String> texts = new HashMap<>(); // a pipe can be read only once
     for (String place : places) {
       for (Path file : files(place)) {
-        String namespace = namespace(file);
+        if (!texts.containsKey(file)) {
+          texts.put(file, text(file));
+        }
+        String namespace = namespace(file, texts.get(file));
         Path other = files.put(namespace, file);
         if (other != null && !other.equals(file)) {
           throw new ConfigError(
@@ -71,7 +77,7 @@ public final class RuleFiles {
     }
     SortedMap<String, List<RuleGroup>> groups = new TreeMap<>();
     for (var each : files.entrySet()) {
-      groups.put(each.getKey(), read(each.getValue()));
+      groups.put(each.getKey(), read(each.getValue(), requireNonNull(texts.get(each.getValue()))));
     }
     return groups;
   }
@@ -81,9 +87,9 @@ public final class RuleFiles {
     return TextInput.readFile(file, BYTES_MAX);
   }
 
-  private static List<RuleGroup> read(Path file) throws IOException, ConfigError {
+  private static List<RuleGroup> read(Path file, String text) throws ConfigError {
     try {
-      return RuleFile.parse(text(file));
+      return RuleFile.parse(text);
     } catch (RuleError e) {
       throw new ConfigError(
           e.faults().stream().map(fault -> file + ":" + fault).collect(Collectors.joining("\n")),
@@ -170,9 +176,7 @@ public final class RuleFiles {
     return plain.substring(0, Math.min(plain.length(), STEM_LENGTH_MAX));
   }
 
-  private static String namespace(Path file) throws IOException, ConfigError {
-    // A pipe can be read only once.
-    String text = Files.isRegularFile(file) ? text(file) : "";
+  private static String namespace(Path file, String text) throws ConfigError {
     String first = text.lines().findFirst().orElse("");
     if (first.startsWith(NAMESPACE_LINE)) {
       try {

@@ -48,6 +48,7 @@ final class AlertQueue {
     long bytes;
     long resumeNanos = System.nanoTime();
     boolean hasFailed;
+    boolean failsOperator;
     boolean isRefused;
 
     Lane(String tenant) {
@@ -168,6 +169,7 @@ final class AlertQueue {
       return;
     }
     lane.hasFailed = false;
+    lane.failsOperator = false;
     lane.isRefused = false;
     for (Notification each : batch.alerts) {
       if (takeUnlessReplaced(lane, each) != null) {
@@ -191,7 +193,8 @@ final class AlertQueue {
       return;
     }
     lane.resumeNanos = System.nanoTime() + pause.toNanos();
-    lane.hasFailed = !batch.alerts.stream().allMatch(Notification::isOperators);
+    lane.failsOperator |= batch.hasOperators();
+    lane.hasFailed = !lane.tenant.isEmpty();
     if (lane.hasFailed) {
       turnsBeforeRetry = lanes.values().stream().filter(each -> !each.hasFailed).count();
     }
@@ -211,6 +214,11 @@ final class AlertQueue {
 
   synchronized int length() {
     return lanes.values().stream().mapToInt(lane -> lane.waiting.size()).sum();
+  }
+
+  /** Whether an alert of the operator waits after a failure, whatever its tenant. */
+  synchronized boolean failsOperator() {
+    return lanes.values().stream().anyMatch(lane -> lane.failsOperator);
   }
 
   synchronized long dropped() {

@@ -69,9 +69,6 @@ public final class Alertmanager implements AutoCloseable {
   /** Null until something has been sent. */
   private volatile @Nullable Boolean works;
 
-  /** A tenant's success must not hide this. Owned by the thread. */
-  private boolean failsOperator;
-
   private final LongAdder errors = new LongAdder();
   private final LongAdder refused = new LongAdder();
 
@@ -125,8 +122,7 @@ public final class Alertmanager implements AutoCloseable {
       Answer answer = client.post(json(batch.alerts()), batch.tenant());
       if (answer.status() / 100 == SUCCESS_CLASS) {
         sent.add(size);
-        failsOperator &= !batch.hasOperators();
-        works = !failsOperator;
+        works = true;
         refusedMs.remove(batch.tenant());
         queue.remove(batch);
         return true;
@@ -173,7 +169,6 @@ public final class Alertmanager implements AutoCloseable {
 
   private void countError(Batch batch) {
     errors.add(batch.alerts().size());
-    failsOperator |= batch.hasOperators();
     works = false;
   }
 
@@ -192,8 +187,8 @@ public final class Alertmanager implements AutoCloseable {
     if (worked != null) {
       sink.gauge(
           "raft_tsdb_alertmanager_up",
-          "Whether the Alertmanager took the last alerts sent to it, and the operator's last.",
-          worked ? 1 : 0);
+          "Whether the Alertmanager took the last alerts sent to it, and refuses none of the operator's.",
+          (worked && !queue.failsOperator()) ? 1 : 0);
     }
     sink.counter(
         "prometheus_notifications_sent_total", "Alerts sent to the Alertmanager.", sent.sum());

@@ -251,10 +251,11 @@ final class AlertmanagerTest {
   void theOperatorsAlertCountsAsAnErrorWhateverItsTenant(int status) {
     try (Alertmanager queue = answering(HEAP_BYTES, body -> body.contains("bad") ? status : 200)) {
       queue.enqueue(alerts("platform", "", 0, 1, "bad"));
-      queue.enqueue(alerts("shop", 0, 1, "good"));
+      queue.enqueue(alerts("shop", "", 0, 1, "good"));
       await().until(() -> metric(queue, "prometheus_notifications_sent_total") == 1);
       assertThat(metric(queue, "prometheus_notifications_errors_total")).isPositive();
-      assertThat(metric(queue, "raft_tsdb_alertmanager_up")).isZero();
+      await("down for as long as the alert waits")
+          .until(() -> metric(queue, "raft_tsdb_alertmanager_up") == (status == 400 ? 1 : 0));
     }
   }
 
