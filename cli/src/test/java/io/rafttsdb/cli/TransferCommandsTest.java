@@ -289,8 +289,11 @@ final class TransferCommandsTest {
 
     ran(1, "import", "--label", "cluster=asia", "--label", "a=", "--accept-loss", eu.toString());
     thanos(onlyBlock(us), "{}"); // it came without labels, and comes again with them
-    assertThat(ran(1, "import", us.toString())).contains("1 imported").doesNotContain("cluster");
-    assertThat(ran(1, "import", us.toString(), "--label", "from=us")).contains("1 imported");
+    assertThat(ran(1, "import", us.toString(), "--allow-duplicates"))
+        .contains("1 imported")
+        .doesNotContain("cluster");
+    assertThat(ran(1, "import", us.toString(), "--label", "from=us", "--allow-duplicates"))
+        .contains("1 imported");
     assertThat(ran(1, "export", "pod").lines())
         .containsExactly(
             "pod 3 " + T0_S,
@@ -309,7 +312,8 @@ final class TransferCommandsTest {
     older.createContext(
         "/",
         exchange -> {
-          asked.add(exchange.getRequestMethod());
+          String path = exchange.getRequestURI().getPath();
+          asked.add(path.equals("/api/v1/series") ? "a lookup" : exchange.getRequestMethod());
           byte[] answer =
               """
               {"settings":{"retention_time":"none"},"blocks":[],\
@@ -341,7 +345,7 @@ final class TransferCommandsTest {
       Program.Run run = Program.run("import", directory.toString(), "--label", "a=b", "--url", url);
       assertThat(run.out()).contains("would drop the labels {a=\"b\"}");
       assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
-      assertThat(asked).containsOnly("GET");
+      assertThat(asked).containsOnly("GET", "a lookup");
     } finally {
       older.stop(0);
     }

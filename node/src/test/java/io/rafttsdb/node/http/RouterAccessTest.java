@@ -13,7 +13,7 @@ final class RouterAccessTest {
     "POST, /api/v1/cluster/status, ADMIN",
     "GET, /api/v1/cluster/unknown, ADMIN",
     "GET, /api/v1/write, SEND",
-    "DELETE, /rules, WRITE",
+    "DELETE, /rules, WRITE_OWN",
     "GET, /unknown, USER",
     "POST, /-/unknown, ANYONE"
   })

@@ -85,11 +85,14 @@ final class RulesAcrossSplitTest {
     advance("g", 1000);
     awaitEverySlot("copy", firstMs, 1000, SERIES);
 
-    nowMs = slotMs("g") + Duration.ofSeconds(50).toMillis(); // an outage
     AtomicInteger series = new AtomicInteger(); // a repeated sample is no backlog
     until(
         "the backlog is published for nodes without series",
         () -> {
+          // An outage. A slot that runs during the jump ends after it, so then there was none.
+          if (series.get() % 100 == 0) {
+            nowMs = slotMs("g") + Duration.ofSeconds(50).toMillis();
+          }
           write("buffered", series.incrementAndGet(), "");
           return !stored("rule-backlog").isEmpty();
         });
