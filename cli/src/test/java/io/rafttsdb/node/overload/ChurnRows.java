@@ -83,7 +83,8 @@ final class ChurnRows {
         step(
             "merge",
             (node, limits) -> {
-              importPods(node, scratch, startMs(limits), SERIES, 1);
+              // As large as the first block, or the merge would wait for further imports.
+              importPods(node, scratch, startMs(limits) + 1_000, 0, SERIES + 1);
               awaitBlock(node, SERIES + 1, "prometheus");
             }),
         step("scrub", (node, _) -> scrub(node)),
