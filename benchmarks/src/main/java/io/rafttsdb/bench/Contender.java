@@ -10,11 +10,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 
 /** A system under test: how to start it, when it is ready, and where it keeps its log. */
-sealed interface Contender {
+sealed interface Contender
+    permits Contender.RaftTsdb,
+        Contender.Prometheus,
+        Contender.VictoriaMetrics,
+        Contender.Tuned,
+        Cortex {
+
+  String WRITE_PATH = "/api/v1/write";
 
   String name();
 
@@ -32,12 +40,21 @@ sealed interface Contender {
   }
 
   /**
-   * Those of the ready servers that must each receive every write; empty if it is too early to
-   * tell.
+   * For one sender after another, the URLs that must each get all of its writes. Further senders
+   * begin again with the first. Empty while the ready servers have not yet found each other.
    */
-  default List<URI> receivers(List<URI> servers) throws IOException {
-    return servers;
+  default List<List<URI>> writeUrls(List<URI> servers) throws IOException {
+    return List.of(servers.stream().map(server -> server.resolve(WRITE_PATH)).toList());
   }
+
+  /** Spreads the senders over servers that make the copies themselves, as a load balancer does. */
+  static List<List<URI>> oneEach(List<URI> servers, String path) {
+    return servers.stream().map(server -> List.of(server.resolve(path))).toList();
+  }
+
+  /** Called after a run. Throws if the system has spared itself a copy of some of the series. */
+  default void checkCopies(List<URI> servers, int series)
+      throws IOException, InterruptedException {}
 
   /** Called once the system is ready for the first time. */
   default void configure(URI server) throws IOException, InterruptedException {}
@@ -46,8 +63,8 @@ sealed interface Contender {
   boolean isLog(Path file);
 
   /**
-   * Our own system, as {@code ./raft-tsdb demo} starts it. Its receiver is the leader. A single
-   * node is restarted directly, without the demo process.
+   * Our own system, as {@code ./raft-tsdb demo} starts it. Its first sender uses the leader. A
+   * single node is restarted directly, without the demo process.
    *
    * @param isBaseline whether it is the other version in {@code BASELINE_HOME}
    */
@@ -132,14 +149,16 @@ sealed interface Contender {
     }
 
     @Override
-    public List<URI> receivers(List<URI> servers) throws IOException {
+    public List<List<URI>> writeUrls(List<URI> servers) throws IOException {
       if (shards > 1 && LocalNodes.placement(servers.getFirst()).size() < shards) {
         return List.of();
       }
       for (URI node : servers) {
         String status = HttpConnection.get(node, "/api/v1/cluster/status");
         if (status.replace(" ", "").contains("\"role\":\"leader\"")) {
-          return List.of(node);
+          List<URI> leaderFirst = new ArrayList<>(servers);
+          Collections.rotate(leaderFirst, -servers.indexOf(node));
+          return oneEach(leaderFirst, WRITE_PATH + (hasTenants ? "#x" : ""));
         }
       }
       return List.of();
@@ -270,8 +289,8 @@ sealed interface Contender {
     }
 
     @Override
-    public List<URI> receivers(List<URI> servers) throws IOException {
-      return base.receivers(servers);
+    public List<List<URI>> writeUrls(List<URI> servers) throws IOException {
+      return base.writeUrls(servers);
     }
 
     @Override

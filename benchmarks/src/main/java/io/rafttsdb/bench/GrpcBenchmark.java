@@ -67,8 +67,7 @@ final class GrpcBenchmark {
 
   public static void main(String[] arguments) throws Exception {
     Arguments given = Arguments.parse(arguments, "--rounds", "--seconds", "--system", "--data");
-    Contender contender =
-        IngestOptions.contenders(given.text("--system").orElse("raft-tsdb-x1")).getFirst();
+    Contender contender = IngestOptions.contenders(given, "--system", "raft-tsdb-x1").getFirst();
     try (RunningContender system =
         RunningContender.start(contender, given.path("--data", "data"))) {
       new GrpcBenchmark(system, Duration.ofSeconds(given.number("--seconds", 3)))

@@ -64,6 +64,7 @@ final class IngestBenchmark {
         for (Contender contender : contenders) {
           try (RunningContender running = RunningContender.start(contender, options.data())) {
             runs.add(run(running, workload, options.connections(), round));
+            running.checkCopies(workload.series());
           }
           runs.getLast().print();
         }

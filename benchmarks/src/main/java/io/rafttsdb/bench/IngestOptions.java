@@ -5,7 +5,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -26,24 +26,25 @@ record IngestOptions(
   private static final int ROUNDS_DEFAULT = 3;
   static final int CONNECTIONS_DEFAULT = 24;
 
-  /** The first three are the default. */
-  private static final List<Contender> KNOWN =
-      List.of(
-          new Contender.RaftTsdb(3, /* isBaseline= */ false),
-          new Contender.Prometheus(),
-          new Contender.VictoriaMetrics(1),
-          new Contender.RaftTsdb(1, /* isBaseline= */ false),
-          new Contender.VictoriaMetrics(3),
-          new Contender.RaftTsdb(3, /* isBaseline= */ true),
-          new Contender.RaftTsdb(1, /* isBaseline= */ true),
-          new Contender.RaftTsdb(
-              3, /* isBaseline= */ false, BlockEncoding.DENSE, 1, /* hasTenants= */ false),
-          new Contender.RaftTsdb(
-              1, /* isBaseline= */ false, BlockEncoding.DENSE, 1, /* hasTenants= */ false),
-          new Contender.RaftTsdb(
-              3, /* isBaseline= */ false, BlockEncoding.PROMETHEUS, 6, /* hasTenants= */ false),
-          new Contender.RaftTsdb(
-              3, /* isBaseline= */ false, BlockEncoding.PROMETHEUS, 1, /* hasTenants= */ true));
+  private static List<Contender> known(Arguments given) {
+    return List.of(
+        new Contender.RaftTsdb(3, /* isBaseline= */ false),
+        new Contender.Prometheus(),
+        new Contender.VictoriaMetrics(1),
+        new Contender.RaftTsdb(1, /* isBaseline= */ false),
+        new Contender.VictoriaMetrics(3),
+        Cortex.of(given),
+        new Contender.RaftTsdb(3, /* isBaseline= */ true),
+        new Contender.RaftTsdb(1, /* isBaseline= */ true),
+        new Contender.RaftTsdb(
+            3, /* isBaseline= */ false, BlockEncoding.DENSE, 1, /* hasTenants= */ false),
+        new Contender.RaftTsdb(
+            1, /* isBaseline= */ false, BlockEncoding.DENSE, 1, /* hasTenants= */ false),
+        new Contender.RaftTsdb(
+            3, /* isBaseline= */ false, BlockEncoding.PROMETHEUS, 6, /* hasTenants= */ false),
+        new Contender.RaftTsdb(
+            3, /* isBaseline= */ false, BlockEncoding.PROMETHEUS, 1, /* hasTenants= */ true));
+  }
 
   static IngestOptions parse(String[] arguments) {
     return parse(arguments, "ingest.json", ROUNDS_DEFAULT);
@@ -56,7 +57,14 @@ record IngestOptions(
   static IngestOptions parse(String[] arguments, String outName, int roundsDefault) {
     Arguments given =
         Arguments.parse(
-            arguments, "--rounds", "--connections", "--workload", "--systems", "--data", "--out");
+            arguments,
+            "--rounds",
+            "--connections",
+            "--workload",
+            "--systems",
+            Cortex.OPTION,
+            "--data",
+            "--out");
     return of(given, outName, roundsDefault);
   }
 
@@ -65,7 +73,7 @@ record IngestOptions(
         given.number("--rounds", roundsDefault),
         given.number("--connections", CONNECTIONS_DEFAULT),
         given.text("--workload").map(name -> List.of(workload(name))).orElse(Workload.ALL),
-        given.text("--systems").map(IngestOptions::contenders).orElse(KNOWN.subList(0, 3)),
+        contenders(given, "--systems", "raft-tsdb-x3,prometheus,victoria-metrics"),
         given.path("--data", "data"),
         given.path("--out", outName));
   }
@@ -105,20 +113,18 @@ record IngestOptions(
     return new Workload(value, Integer.parseInt(parts[0]), Integer.parseInt(parts[1]));
   }
 
-  static List<Contender> contenders(String names) {
-    return Arrays.stream(names.split(",", -1)).map(IngestOptions::contender).toList();
-  }
-
-  private static Contender contender(String name) {
-    for (Contender contender : KNOWN) {
-      if (contender.name().replace(" ", "-").equals(name)) {
-        return contender;
+  /** The systems that an option lists, or else those in {@code absent}. */
+  static List<Contender> contenders(Arguments given, String option, String absent) {
+    List<Contender> known = known(given);
+    List<String> names = known.stream().map(each -> each.name().replace(' ', '-')).toList();
+    List<Contender> chosen = new ArrayList<>();
+    for (String name : given.text(option).orElse(absent).split(",", -1)) {
+      if (!names.contains(name)) {
+        throw new IllegalArgumentException(
+            "system " + name + ", expected one of " + String.join(", ", names));
       }
+      chosen.add(known.get(names.indexOf(name)));
     }
-    throw new IllegalArgumentException(
-        "system "
-            + name
-            + ", expected raft-tsdb-x3, raft-tsdb-x1, baseline-x3, baseline-x1, prometheus,"
-            + " dense-x3, dense-x1, sharded-x3, tenants-x3, victoria-metrics or victoria-metrics-x3");
+    return List.copyOf(chosen);
   }
 }

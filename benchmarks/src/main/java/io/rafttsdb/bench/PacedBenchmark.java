@@ -70,6 +70,7 @@ final class PacedBenchmark {
             "--ramp-minutes",
             "--overload-minute",
             "--systems",
+            Cortex.OPTION,
             "--data",
             "--out");
     PacedRun.Load load =
@@ -80,10 +81,11 @@ final class PacedBenchmark {
             given.number("--minutes", 6),
             given.number("--interval", PacedRun.INTERVAL_SECONDS),
             given.number("--ramp-minutes", 0));
-    String names = given.text("--systems").orElse("raft-tsdb-x3,victoria-metrics-x3");
+    List<Contender> contenders =
+        IngestOptions.contenders(given, "--systems", "raft-tsdb-x3,victoria-metrics-x3");
     List<Measured> all = new ArrayList<>();
     try {
-      for (Contender contender : IngestOptions.contenders(names)) {
+      for (Contender contender : contenders) {
         if (contender.takesPart()) {
           RunningContender system = RunningContender.start(contender, given.path("--data", "data"));
           all.add(new Measured(system, new PacedRun(system::urlsOf, load), new ArrayList<>()));
@@ -127,6 +129,7 @@ final class PacedBenchmark {
     }
     for (Measured each : all) {
       each.run.awaitEnd();
+      each.system.checkCopies(load.series());
     }
   }
 

@@ -54,6 +54,10 @@ final class PacedRun {
       return TimeUnit.SECONDS.toNanos(intervalSeconds);
     }
 
+    int series() {
+      return rate * intervalSeconds * samples;
+    }
+
     int requestsPerMinute() {
       return rate * 60;
     }

@@ -65,6 +65,7 @@ final class QueriesBenchmark {
             "--connections",
             "--workload",
             "--systems",
+            Cortex.OPTION,
             "--load",
             "--data",
             "--out");
@@ -131,6 +132,7 @@ final class QueriesBenchmark {
         new NodeBlocks(system.url()).importFrom(source);
       } else {
         IngestRun.write(workload, system.url(), clock);
+        system.checkCopies(workload.series());
       }
       if (isOurs) {
         awaitAndPrintBlocks(system);

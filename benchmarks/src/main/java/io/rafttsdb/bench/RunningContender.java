@@ -28,7 +28,7 @@ final class RunningContender implements AutoCloseable {
   private final Path home;
   private final int port;
   private final List<ServerProcess> processes = new ArrayList<>();
-  private List<URI> urls = List.of();
+  private List<List<URI>> writeUrls = List.of();
 
   private RunningContender(Contender contender, Path home, int port) {
     this.contender = contender;
@@ -101,26 +101,20 @@ final class RunningContender implements AutoCloseable {
     return contender;
   }
 
-  /** The remote write URL of the first server, which also answers queries. */
+  /** The remote write URL of the first server, which also answers queries. It names no tenant. */
   URI url() {
-    return urls.getFirst();
+    URI first = urlsOf(0).getFirst();
+    return first.resolve(first.getPath());
   }
 
-  /**
-   * The URLs to which the sender with this number sends each of its writes. Senders are spread over
-   * our nodes, as by a load balancer; the first two use the leader and a follower.
-   */
+  /** The URLs to which the sender with this number sends each of its writes. */
   List<URI> urlsOf(int sender) {
-    if (!(contender instanceof Contender.RaftTsdb ours)) {
-      return urls;
-    }
-    int node = (url().getPort() - port + sender) % contender.copies();
-    return List.of(
-        URI.create(
-            "http://127.0.0.1:"
-                + (port + node)
-                + url().getPath()
-                + (ours.hasTenants() ? "#x" : "")));
+    return writeUrls.get(sender % writeUrls.size());
+  }
+
+  /** See {@link Contender#checkCopies}. */
+  void checkCopies(int series) throws IOException, InterruptedException {
+    contender.checkCopies(servers(), series);
   }
 
   List<URI> nodes() {
@@ -147,26 +141,28 @@ final class RunningContender implements AutoCloseable {
               "exited with code " + process.awaitExit() + ": " + process.describe());
         }
       }
-      urls = receivers().stream().map(server -> server.resolve("/api/v1/write")).toList();
+      writeUrls = findWriteUrls();
       TimeUnit.MILLISECONDS.sleep(POLL_MS);
-      if (!urls.isEmpty()) {
+      if (!writeUrls.isEmpty()) {
         return;
       }
     }
     throw new IllegalStateException(contender.name() + " is not ready after " + READY_MAX);
   }
 
+  private List<URI> servers() {
+    return IntStream.range(port, port + contender.copies())
+        .mapToObj(each -> URI.create("http://127.0.0.1:" + each))
+        .toList();
+  }
+
   /** Empty while the system is not ready. */
-  private List<URI> receivers() {
-    List<URI> servers =
-        IntStream.range(port, port + contender.copies())
-            .mapToObj(each -> URI.create("http://127.0.0.1:" + each))
-            .toList();
+  private List<List<URI>> findWriteUrls() {
     try {
-      for (URI server : servers) {
+      for (URI server : servers()) {
         String _ = HttpConnection.get(server, contender.readyPath());
       }
-      return contender.receivers(servers);
+      return contender.writeUrls(servers());
     } catch (IOException e) {
       return List.of(); // it does not listen yet, or answers 503
     }
@@ -176,7 +172,7 @@ final class RunningContender implements AutoCloseable {
   static int freePort() throws IOException {
     for (int port = FIRST_PORT; port < 30_000; port += 10) {
       boolean free = true;
-      for (int offset : new int[] {0, 1, 2, 1000, 1001, 1002}) {
+      for (int offset : new int[] {0, 1, 2, 3, 4, 5, 1000, 1001, 1002}) {
         try (ServerSocket socket = new ServerSocket(port + offset)) {
           free = free && socket.isBound();
         } catch (IOException e) {

@@ -81,6 +81,8 @@ final class SideBySideBenchmark {
       Future<Cost> ofFirst = senders.submit(() -> write(first, workload, options.connections()));
       Future<Cost> ofSecond = senders.submit(() -> write(second, workload, options.connections()));
       List<Cost> costs = List.of(ofFirst.get(), ofSecond.get());
+      first.checkCopies(workload.series());
+      second.checkCopies(workload.series());
       for (int i = 0; i < costs.size(); i++) {
         Cost cost = costs.get(i);
         System.out.println("  " + pair.get(i).name());

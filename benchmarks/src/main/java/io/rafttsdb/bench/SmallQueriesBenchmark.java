@@ -41,7 +41,7 @@ final class SmallQueriesBenchmark {
     SmallQueriesBenchmark benchmark = new SmallQueriesBenchmark(given.number("--rate", 50));
     try {
       for (Contender each :
-          IngestOptions.contenders(given.text("--systems").orElse("sharded-x3,raft-tsdb-x3"))) {
+          IngestOptions.contenders(given, "--systems", "sharded-x3,raft-tsdb-x3")) {
         benchmark.systems.add(RunningContender.start(each, given.path("--data", "data")));
       }
       benchmark.run();

@@ -58,8 +58,7 @@ final class SplitBenchmark {
         new Workload("split", given.number("--series", 200_000), given.number("--samples", 130));
     InstantSource end =
         InstantSource.fixed(endOfSamples(workload, InstantSource.system().millis()));
-    List<Contender> systems =
-        IngestOptions.contenders(given.text("--systems").orElse("raft-tsdb-x3"));
+    List<Contender> systems = IngestOptions.contenders(given, "--systems", "raft-tsdb-x3");
     List<Cost> ratios = new ArrayList<>();
     for (int round = 1; round <= given.number("--rounds", 1); round++) {
       System.out.println("round " + round);

@@ -77,8 +77,7 @@ final class YearBenchmark {
             "--data");
     YearBenchmark benchmark = new YearBenchmark(given);
     List<Contender> contenders =
-        IngestOptions.contenders(
-                given.text("--systems").orElse("dense-x1,prometheus,victoria-metrics"))
+        IngestOptions.contenders(given, "--systems", "dense-x1,prometheus,victoria-metrics")
             .stream()
             .distinct()
             .filter(Contender::takesPart)
@@ -141,6 +140,9 @@ final class YearBenchmark {
                   "-search.maxSeries=10000000",
                   "-search.maxLabelsAPISeries=10000000",
                   "-search.maxUniqueTimeseries=10000000");
+          case Cortex _ ->
+              throw new IllegalArgumentException(
+                  "year compares single servers: leave cortex-x3 out");
           case Tuned tuned -> tuned.settings();
         };
     return new Tuned(contender, javaOptions, settings);

@@ -44,6 +44,9 @@ public final class CortexProcess extends ServerProcess {
       -blocks-storage.backend=filesystem
       """;
 
+  /** The ports on which one server listens. */
+  public record Ports(int http, int grpc, int gossip) {}
+
   private final URI http;
   private final int servers;
 
@@ -58,38 +61,57 @@ public final class CortexProcess extends ServerProcess {
    * all, and then call {@link #awaitReady} on each.
    *
    * @param directory gets a directory for each server, and their {@link #bucket}
-   * @param flags come last, and so override the others
    */
-  public static List<CortexProcess> cluster(Path program, Path directory, int size, String... flags)
+  public static List<CortexProcess> cluster(Path program, Path directory, int size)
       throws IOException {
-    List<Integer> gossipPorts = FreePorts.take(size);
+    List<Ports> all = new ArrayList<>();
+    while (all.size() < size) {
+      all.add(new Ports(FreePorts.next(), FreePorts.next(), FreePorts.next()));
+    }
     List<CortexProcess> servers = new ArrayList<>();
-    for (int gossipPort : gossipPorts) {
-      String name = "cortex-" + (servers.size() + 1);
-      int httpPort = FreePorts.next();
-      int grpcPort = FreePorts.next();
-      List<String> command = new ArrayList<>(List.of(program.toAbsolutePath().toString()));
-      command.addAll(FLAGS.lines().toList());
-      command.addAll(
-          List.of(
-              "-server.http-listen-port=" + httpPort,
-              "-server.grpc-listen-port=" + grpcPort,
-              "-querier.store-gateway-addresses=127.0.0.1:" + grpcPort,
-              "-memberlist.nodename=" + name,
-              "-memberlist.bind-port=" + gossipPort,
-              "-memberlist.advertise-port=" + gossipPort,
-              "-ingester.lifecycler.ID=" + name,
-              "-distributor.ring.instance-id=" + name,
-              "-distributor.replication-factor=" + Math.min(size, 3),
-              "-blocks-storage.filesystem.dir=" + bucket(directory)));
-      gossipPorts.forEach(port -> command.add("-memberlist.join=127.0.0.1:" + port));
-      command.addAll(List.of(flags));
-      Path home = Files.createDirectories(directory.resolve(name));
-      CortexProcess server = new CortexProcess(command, home, httpPort, size);
-      server.in(home);
-      servers.add(server);
+    for (int i = 0; i < size; i++) {
+      List<String> command = command(program, directory, all, i, List.of());
+      servers.add(new CortexProcess(command, directory.resolve(name(i)), all.get(i).http, size));
     }
     return List.copyOf(servers);
+  }
+
+  /**
+   * The command line of one server of a {@link #cluster}, whose directory it makes.
+   *
+   * @param index its place in {@code all}
+   * @param flags come last, and so override the others
+   */
+  public static List<String> command(
+      Path program, Path directory, List<Ports> all, int index, List<String> flags)
+      throws IOException {
+    String name = name(index);
+    Ports own = all.get(index);
+    Path home = Files.createDirectories(directory.resolve(name)).toAbsolutePath();
+    List<String> command = new ArrayList<>(List.of(program.toAbsolutePath().toString()));
+    command.addAll(FLAGS.lines().toList());
+    command.addAll(
+        List.of(
+            "-server.http-listen-port=" + own.http,
+            "-server.grpc-listen-port=" + own.grpc,
+            "-querier.store-gateway-addresses=127.0.0.1:" + own.grpc,
+            "-querier.active-query-tracker-dir=" + home.resolve("active-query-tracker"),
+            "-memberlist.nodename=" + name,
+            "-memberlist.bind-port=" + own.gossip,
+            "-memberlist.advertise-port=" + own.gossip,
+            "-ingester.lifecycler.ID=" + name,
+            "-distributor.ring.instance-id=" + name,
+            "-distributor.replication-factor=" + Math.min(all.size(), 3),
+            "-blocks-storage.tsdb.dir=" + home.resolve("tsdb"),
+            "-blocks-storage.bucket-store.sync-dir=" + home.resolve("tsdb-sync"),
+            "-blocks-storage.filesystem.dir=" + bucket(directory)));
+    all.forEach(each -> command.add("-memberlist.join=127.0.0.1:" + each.gossip));
+    command.addAll(flags);
+    return List.copyOf(command);
+  }
+
+  private static String name(int index) {
+    return "cortex-" + (index + 1);
   }
 
   public static Path bucket(Path directory) {
@@ -98,12 +120,16 @@ public final class CortexProcess extends ServerProcess {
 
   /** Waits until it is ready, and knows the ingesters of all servers. */
   public void awaitReady() {
-    String allActive =
-        "cortex_ring_members{name=\"ingester\",state=\"ACTIVE\",zone=\"\"} " + servers;
     await(
-        "it is ready, and has " + allActive,
+        "it is ready, and knows " + servers + " active ingesters",
         READY_MAX,
-        () -> get("/ready").contains("ready") && get("/metrics").contains(allActive));
+        () -> get("/ready").contains("ready") && hasActiveIngesters(get("/metrics"), servers));
+  }
+
+  /** Whether the server with these metrics sees that many active ingesters in its ring. */
+  public static boolean hasActiveIngesters(String metrics, int count) {
+    return metrics.contains(
+        "cortex_ring_members{name=\"ingester\",state=\"ACTIVE\",zone=\"\"} " + count + "\n");
   }
 
   /** Throws for a status such as 503. */
