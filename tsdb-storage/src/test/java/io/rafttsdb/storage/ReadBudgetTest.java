@@ -153,6 +153,21 @@ final class ReadBudgetTest {
 
   @ParameterizedTest
   @EnumSource
+  void allValuesAreChargedAndRefusedEarly(Place place) {
+    long maxMs = place.maxMs + BlockShard.RANGE_MS; // with the whole block
+    List<Selection> all = List.of(new Selection(List.of(), place.minMs, maxMs));
+    Budget budget = new Budget(4 << 20, Integer.MAX_VALUE);
+    assertThat(tsdb.labelValues("i", all, new BudgetScope(budget))).hasSize(SERIES);
+    assertThat(budget.bytes / SERIES).isBetween((long) VALUE_CHARS, VALUE_CHARS + 100L);
+
+    BudgetScope small = new BudgetScope(new Budget(1 << 19, Integer.MAX_VALUE));
+    long beforeBytes = allocatedBytes();
+    assertThatThrownBy(() -> tsdb.labelValues("i", all, small)).isInstanceOf(Refused.class);
+    assertThat(allocatedBytes() - beforeBytes).as("garbage included").isLessThan(2 << 20);
+  }
+
+  @ParameterizedTest
+  @EnumSource
   void theDeadlineIsCheckedWhileSeriesAreRead(Place place) {
     int checks = 20; // more than a read of a few series makes
     Budget budget = new Budget(Long.MAX_VALUE, checks);

@@ -103,12 +103,7 @@ final class LabelLookup {
 
   void addValues(String name) throws IOException {
     if (selectsEverything()) {
-      index.labelValues(
-          name,
-          (value, _) -> {
-            found.add(value);
-            return !found.isBeyondLimit(value);
-          });
+      index.addLabelValues(name, found, budget);
     } else if (needsAnyValue(name)) {
       addSelectedValues(name);
     }

@@ -13,7 +13,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.head.Isolation.SeriesCounts;
-import io.rafttsdb.storage.index.LabelIndex.Candidate;
+import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.BudgetScope;
@@ -28,7 +28,6 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -267,20 +266,22 @@ public final class HeadQuerier {
     return labels(
         selections,
         head.contents.index.labelCount(),
-        (endRef, _, _) -> head.contents.index.seriesByName(endRef),
+        (live, found, _) ->
+            live.addTo(found, head.contents.index.seriesByName(live.state().nextRef())),
         (labels, found) -> labels.forEach((name, _) -> found.add(name)),
         budget);
   }
 
   public ChargedStrings labelValues(String name, List<Selection> selections, BudgetScope budget) {
+    LabelIndex index = head.contents.index;
     return labels(
         selections,
-        head.contents.index.valueCount(name),
+        index.valueCount(name),
         // The ring of notes might not outlast a sort, which each new value makes necessary again.
-        (endRef, isRetry, scope) ->
+        (live, found, isRetry) ->
             isRetry
-                ? head.contents.index.seriesByUnsortedValue(name, endRef)
-                : head.contents.index.seriesByValue(name, endRef, scope),
+                ? live.addTo(found, index.seriesByUnsortedValue(name, live.state().nextRef()))
+                : live.addValues(found, index.sortedValues(name, live.budget())),
         (labels, found) -> {
           if (labels.has(name)) {
             found.add(labels.get(name));
@@ -289,10 +290,10 @@ public final class HeadQuerier {
         budget);
   }
 
-  /** Lists the label names or values that one attempt of a lookup checks. */
+  /** Checks the label names or values of the index. Returns false if notes were overwritten. */
   @FunctionalInterface
   private interface Candidates {
-    Iterator<Candidate> below(long endRef, boolean isRetry, BudgetScope budget);
+    boolean addTo(LiveLabels live, ChargedStrings found, boolean isRetry);
   }
 
   /**
@@ -327,7 +328,7 @@ public final class HeadQuerier {
             complete =
                 isSmall
                     ? live.addOfSelected(found, texts)
-                    : live.addTo(found, candidates.below(state.nextRef(), tries > 0, one));
+                    : candidates.addTo(live, found, tries > 0);
           }
         }
       }

@@ -6,6 +6,7 @@ import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.head.Isolation.SeriesCounts;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.index.Refs;
+import io.rafttsdb.storage.index.SortedValues;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
@@ -44,6 +45,9 @@ record LiveLabels(
   /** A candidate with the iterator over its lists. */
   private static final int CANDIDATE_BYTES = 320;
 
+  /** A value of a batch: its timestamp, its mark, its place and its slot. */
+  private static final int VALUE_BYTES = Long.BYTES + 1 + Integer.BYTES + BudgetScope.SLOT_BYTES;
+
   /** A label name or value, and its series not yet checked. */
   private static final class Candidate {
     final String text;
@@ -56,6 +60,7 @@ record LiveLabels(
     private int start;
 
     private int end;
+    private boolean isFound;
 
     Candidate(String text, Iterator<Refs> lists) {
       this.text = text;
@@ -104,7 +109,23 @@ record LiveLabels(
             open.add(new Candidate(next.text(), next.lists()));
           }
         }
-        if (!resolve(open, found, batch)) {
+        if (!resolve(open, batch)) {
+          return false;
+        }
+        open.stream().filter(each -> each.isFound).forEach(each -> found.add(each.text));
+      }
+    }
+    return true;
+  }
+
+  /** The same for the values of a label, in order and up to the limit. */
+  boolean addValues(ChargedStrings found, SortedValues values) {
+    for (int from = 0;
+        from < values.count() && !found.isBeyondLimit(values.text(from));
+        from += CANDIDATES_MAX) {
+      try (BudgetScope batch = budget.nested()) {
+        int count = Math.min(CANDIDATES_MAX, values.count() - from);
+        if (!addValues(found, values, from, count, batch)) {
           return false;
         }
       }
@@ -112,13 +133,91 @@ record LiveLabels(
     return true;
   }
 
-  private boolean resolve(List<Candidate> open, ChargedStrings found, BudgetScope batch) {
+  private boolean addValues(
+      ChargedStrings found, SortedValues values, int from, int count, BudgetScope batch) {
+    batch.charge((long) VALUE_BYTES * count);
+    boolean[] isInUse = new boolean[count];
+    if (within == null && !markByNewestSample(values, from, isInUse)) {
+      return false;
+    }
+    if (!markBySeries(found, values, from, isInUse, batch)) {
+      return false;
+    }
+    List<String> inUse = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      if (isInUse[i]) {
+        inUse.add(values.text(from + i));
+      }
+    }
+    found.addSorted(inUse);
+    return true;
+  }
+
+  /**
+   * The shortcut for a lookup without matchers: marks the values whose remembered series has its
+   * newest sample in the range. That takes one timestamp from a page, and no series or chunk.
+   */
+  private boolean markByNewestSample(SortedValues values, int from, boolean[] isInUse) {
+    long[] newestMs = new long[isInUse.length];
+    for (int i = 0; i < newestMs.length; i++) {
+      long ref = values.newestRef(from + i);
+      SeriesPage page = ref < state.nextRef() ? table.page(ref) : null;
+      newestMs[i] = page == null ? MemSeries.NO_SAMPLE : page.newestMs(ref);
+    }
+    if (!notes.collect()) {
+      return false;
+    }
+    for (int i = 0; i < newestMs.length; i++) {
+      long ref = values.newestRef(from + i);
+      int note = notes.isEmpty() || ref >= state.nextRef() ? -1 : notes.find(ref);
+      isInUse[i] = isVisible(ref, note < 0 ? newestMs[i] : notes.newestMs(note));
+    }
+    return true;
+  }
+
+  /**
+   * Whether an in-order sample makes its series selected. No chunk reaches across a cut, so the
+   * state holds the sample's chunk if it holds its time. A replaced start zero needs no check: the
+   * sample that replaced it has its time, and can only have been deleted together with it.
+   */
+  private boolean isVisible(long ref, long timestampMs) {
+    return timestampMs != MemSeries.NO_SAMPLE
+        && timestampMs >= selection.minMs()
+        && timestampMs <= selection.maxMs()
+        && state.holds(timestampMs)
+        && (state.deletes().isEmpty() || !state.deletes().of(ref).contains(timestampMs));
+  }
+
+  /** Marks those of the other values that are needed and have a selected series. */
+  private boolean markBySeries(
+      ChargedStrings found, SortedValues values, int from, boolean[] isInUse, BudgetScope batch) {
+    List<Candidate> open = new ArrayList<>();
+    int[] places = new int[isInUse.length];
+    for (int i = 0; i < isInUse.length; i++) {
+      if (!isInUse[i] && found.needs(values.text(from + i))) {
+        batch.charge(CANDIDATE_BYTES);
+        places[open.size()] = i;
+        open.add(new Candidate(values.text(from + i), values.lists(from + i, state.nextRef())));
+      }
+    }
+    if (!resolve(open, batch)) {
+      return false;
+    }
+    for (int i = 0; i < open.size(); i++) {
+      isInUse[places[i]] = open.get(i).isFound;
+    }
+    return true;
+  }
+
+  /** Marks the candidates that have a selected series. */
+  private boolean resolve(List<Candidate> candidates, BudgetScope batch) {
+    List<Candidate> open = new ArrayList<>(candidates);
     for (int each = 1; !open.isEmpty(); each = Math.min(each * GROWTH, SERIES_MAX)) {
       int portion = SERIES_MAX / each;
       for (int start = 0; start < open.size(); start += portion) {
         int end = Math.min(open.size(), start + portion);
         try (BudgetScope round = budget.nested()) {
-          if (!look(open.subList(start, end), each, found, batch, round)) {
+          if (!look(open.subList(start, end), each, batch, round)) {
             return false;
           }
         }
@@ -144,12 +243,7 @@ record LiveLabels(
   }
 
   /** Checks up to {@code each} series per candidate, and marks those found or exhausted. */
-  private boolean look(
-      List<Candidate> portion,
-      int each,
-      ChargedStrings found,
-      BudgetScope batch,
-      BudgetScope round) {
+  private boolean look(List<Candidate> portion, int each, BudgetScope batch, BudgetScope round) {
     round.charge(Refs.bytesOf((long) portion.size() * each));
     long[] refs = new long[portion.size() * each];
     int count = 0;
@@ -163,7 +257,7 @@ record LiveLabels(
     for (Candidate candidate : portion) {
       for (int i = candidate.start; i < candidate.end; i++) {
         if (counts.view(i, selection, state, ChunkLease.MEMORY) != null) {
-          found.add(candidate.text);
+          candidate.isFound = true;
           candidate.end = -1;
           break;
         }

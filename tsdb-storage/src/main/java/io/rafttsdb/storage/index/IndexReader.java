@@ -11,6 +11,7 @@ import io.rafttsdb.storage.index.IndexFormat.Toc;
 import io.rafttsdb.storage.index.IndexQuery.Condition;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
 import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import java.io.IOException;
@@ -145,6 +146,14 @@ public final class IndexReader {
     if (!name.isEmpty()) {
       table.forEach(
           name, "", (value, postings) -> visitor.value(new String(value, UTF_8), postings));
+    }
+  }
+
+  /** Adds all values of a label. {@code budget} is for what is needed only meanwhile. */
+  public void addLabelValues(String name, ChargedStrings found, BudgetScope budget)
+      throws IOException {
+    if (!name.isEmpty()) {
+      table.addValues(name, found, budget);
     }
   }
 

@@ -167,17 +167,15 @@ public final class LabelIndex {
         .iterator();
   }
 
-  /** For each value of a label, in order, lists of its series below a ref. Lazy. */
-  public Iterator<Candidate> seriesByValue(String name, long endRef, BudgetScope budget) {
+  /** The values of a label in order; at least those of every state published before the call. */
+  public SortedValues sortedValues(String name, BudgetScope budget) {
     Map<String, PostingsList> values = values(name);
-    SortedValues sorted =
-        values.size() < SORTED_VALUES_MIN
-            ? new SortedValues(values, budget)
-            : keptValues(name, budget);
-    return sorted.candidates(values, endRef);
+    return values.size() < SORTED_VALUES_MIN
+        ? new SortedValues(values, budget)
+        : keptValues(name, budget);
   }
 
-  /** Like {@link #seriesByValue}, in any order, so the first comes without delay. */
+  /** For each value of a label, its series below a ref. Unsorted, so the first comes at once. */
   public Iterator<Candidate> seriesByUnsortedValue(String name, long endRef) {
     return values(name).entrySet().stream()
         .map(

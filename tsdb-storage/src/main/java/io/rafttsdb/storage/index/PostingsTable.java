@@ -8,9 +8,13 @@ import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.file.ReadableFile.ChecksummedFile;
 import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
 import io.rafttsdb.storage.index.IndexFormat.Section;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -28,6 +32,12 @@ record PostingsTable(
 
   private static final int WINDOW_BYTES = 1 << 10;
 
+  /** Values that are decoded with one charge; a multiple of {@link #STEP}. */
+  private static final int BATCH_VALUES = 8 * STEP;
+
+  /** A string in a list, without its characters. */
+  private static final long VALUE_BYTES = BudgetScope.SLOT_BYTES + BudgetScope.bytesOf("");
+
   private static final byte[] EMPTY = {};
 
   /** The entries of a name: [first, end), and the file offset of the first. */
@@ -43,13 +53,25 @@ record PostingsTable(
     long postings;
 
     void read(FileScanner in) throws IOException {
+      name = in.bytes(nameLength(in));
+      value = in.bytes(in.length("a label value"));
+      postings = in.uvarint();
+    }
+
+    /** Reads an entry, of which only the value is allocated. */
+    static String readValue(FileScanner in) throws IOException {
+      in.skip(nameLength(in));
+      String text = in.text(in.length("a label value"));
+      long _ = in.uvarint();
+      return text;
+    }
+
+    private static int nameLength(FileScanner in) throws IOException {
       int strings = in.uint8();
       if (strings != IndexFormat.POSTINGS_KEY_STRINGS) {
         throw in.corrupt("an entry of 2 strings", "" + strings);
       }
-      name = in.bytes(in.length("a label name"));
-      value = in.bytes(in.length("a label value"));
-      postings = in.uvarint();
+      return in.length("a label name");
     }
 
     boolean is(byte[] wantedName, byte[] wantedValue) {
@@ -154,7 +176,7 @@ record PostingsTable(
     int sample = sampleBefore(range, from, entry);
     if (sample >= 0) {
       at = sample * STEP;
-      position = start + Integer.toUnsignedLong(positions[sample]);
+      position = positionOf(sample);
     }
     FileScanner in = new FileScanner(file, position, end, WINDOW_BYTES);
     for (; at < range.end; at++) {
@@ -169,6 +191,43 @@ record PostingsTable(
     }
   }
 
+  /** Adds all values of a name, in batches. The sampled offsets tell what each may take. */
+  void addValues(String name, ChargedStrings found, BudgetScope budget) throws IOException {
+    Name range = ranges.get(name);
+    if (range == null) {
+      return;
+    }
+    long position = range.position;
+    for (int at = range.first; at < range.end; ) {
+      ReadInterrupted.check();
+      int count = Math.min(BATCH_VALUES - at % BATCH_VALUES, range.end - at);
+      at += count;
+      long endPosition = positionOf(Math.ceilDiv(at, STEP));
+      long bytes = VALUE_BYTES * count + Character.BYTES * (endPosition - position);
+      budget.charge(bytes);
+      List<String> values = readValues(new FileScanner(file, position, endPosition), count);
+      found.addSorted(values);
+      budget.release(bytes);
+      if (found.isBeyondLimit(values.getLast())) {
+        return;
+      }
+      position = endPosition;
+    }
+  }
+
+  private static List<String> readValues(FileScanner in, int count) throws IOException {
+    List<String> values = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      values.add(Entry.readValue(in));
+    }
+    return values;
+  }
+
+  /** The file offset of a sampled entry; after the last one, of the table's end. */
+  private long positionOf(int sample) {
+    return sample < positions.length ? start + Integer.toUnsignedLong(positions[sample]) : end;
+  }
+
   private static boolean startsWith(byte[] value, byte[] prefix) {
     return value.length >= prefix.length
         && Arrays.equals(value, 0, prefix.length, prefix, 0, prefix.length);
@@ -181,8 +240,7 @@ record PostingsTable(
     int found = -1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      long position = start + Integer.toUnsignedLong(positions[middle]);
-      entry.read(new FileScanner(file, position, end, WINDOW_BYTES));
+      entry.read(new FileScanner(file, positionOf(middle), end, WINDOW_BYTES));
       if (Arrays.compareUnsigned(entry.value, from) <= 0) {
         found = middle;
         low = middle + 1;

@@ -1,9 +1,7 @@
 package io.rafttsdb.storage.index;
 
-import io.rafttsdb.storage.index.LabelIndex.Candidate;
 import io.rafttsdb.storage.index.LabelIndex.PostingsList;
 import io.rafttsdb.storage.model.BudgetScope;
-import io.rafttsdb.storage.model.ComputedList;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -14,10 +12,11 @@ import java.util.NoSuchElementException;
 /**
  * The values that a label had in the Head's index at one time, in order, each with its newest
  * series. That series usually shows that the value is in use, which spares a lookup the postings
- * list. Immutable.
+ * list. Thread-safe.
  */
-final class SortedValues {
+public final class SortedValues {
 
+  private final Map<String, PostingsList> values;
   private final List<String> texts;
 
   /** {@link Long#MAX_VALUE} where a value had no series. */
@@ -25,6 +24,7 @@ final class SortedValues {
 
   SortedValues(Map<String, PostingsList> values, BudgetScope budget) {
     budget.charge((long) (BudgetScope.SLOT_BYTES + Long.BYTES) * values.size());
+    this.values = values;
     texts = new ArrayList<>(values.keySet());
     texts.sort(budget.counting(Labels.Bytewise.ORDER));
     newestRefs = new long[texts.size()];
@@ -35,13 +35,21 @@ final class SortedValues {
     }
   }
 
-  /** Each value with two lists below a ref: the remembered series, then all that it has now. */
-  Iterator<Candidate> candidates(Map<String, PostingsList> now, long endRef) {
-    return new ComputedList<>(texts.size(), i -> new Candidate(texts.get(i), lists(i, now, endRef)))
-        .iterator();
+  public int count() {
+    return newestRefs.length;
   }
 
-  private Iterator<Refs> lists(int value, Map<String, PostingsList> now, long endRef) {
+  public String text(int value) {
+    return texts.get(value);
+  }
+
+  /** A series with the value, possibly removed by now or not published yet; else above all refs. */
+  public long newestRef(int value) {
+    return newestRefs[value];
+  }
+
+  /** Two lists of a value's series below a ref: the remembered one, then all that it has now. */
+  public Iterator<Refs> lists(int value, long endRef) {
     return new Iterator<>() {
       private int taken;
 
@@ -54,7 +62,7 @@ final class SortedValues {
       public Refs next() {
         return switch (taken++) {
           case 0 -> new Refs(new long[] {newestRefs[value]}, 1).below(endRef);
-          case 1 -> LabelIndex.refsOf(now.get(texts.get(value)), endRef);
+          case 1 -> LabelIndex.refsOf(values.get(texts.get(value)), endRef);
           default -> throw new NoSuchElementException();
         };
       }

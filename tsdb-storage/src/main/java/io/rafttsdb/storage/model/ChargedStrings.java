@@ -77,6 +77,34 @@ public class ChargedStrings {
     }
   }
 
+  /** Adds distinct strings that are in bytewise order, with one charge if all are new. */
+  public void addSorted(List<String> texts) {
+    if (texts.isEmpty() || appendAll(texts)) {
+      return;
+    }
+    for (int i = 0; i < texts.size() && !isBeyondLimit(texts.get(i)); i++) {
+      add(texts.get(i));
+    }
+  }
+
+  private boolean appendAll(List<String> texts) {
+    if (texts.size() >= limit - found.size() || !isAfterAll(texts.getFirst())) {
+      return false;
+    }
+    long bytes = 0;
+    for (String text : texts) {
+      long own = bytesOf(text);
+      if (own != EMPTY_BYTES + text.length()) {
+        return false; // it may stand for invalid UTF-8, which is in another order once decoded
+      }
+      bytes += own;
+    }
+    budget.work(texts.size());
+    budget.charge(bytes);
+    found.addAll(texts);
+    return true;
+  }
+
   private static long bytesOf(String text) {
     return BudgetScope.ENTRY_BYTES + BudgetScope.SLOT_BYTES + BudgetScope.bytesOf(text);
   }

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
@@ -102,6 +103,39 @@ class BlockTest {
             .containsEntry(wanted, series.get(wanted))
             .hasSize(Math.toIntExact(counts.stream().reduce((long) series.size(), Math::min)));
         assertThat(all(block.narrowedTo(wanted.with("tenant", "new")))).isEmpty();
+      }
+    }
+  }
+
+  @SeededTest(6)
+  void allValuesOfALabelJoinThoseFoundElsewhere(long seed) throws IOException {
+    SplittableRandom random = new SplittableRandom(seed);
+    SortedMap<Labels, List<Sample>> series = new TreeMap<>();
+    List<Sample> samples = List.of(new Sample(RandomSeries.START_MS, 0));
+    List<String> rare = List.of("é", "日", "\uFF5E", "\uD83D\uDE00", "x".repeat(40_000));
+    for (String name : List.of("a", "b", "c")) {
+      for (int left = seed == 0 ? 256 : random.nextInt(1, 900); left > 0; left--) {
+        String start = random.nextInt(200) == 0 ? rare.get(random.nextInt(rare.size())) : "";
+        series.put(Labels.of(name, start + left), samples);
+      }
+    }
+    try (Block block = Block.open(RandomSeries.write(directory, ULID, series))) {
+      for (String name : List.of("a", "b", "c", "absent")) {
+        for (int limit : List.of(Selection.UNLIMITED, 1 + random.nextInt(600))) {
+          for (String known : List.of("0", "3", "z")) {
+            SortedSet<String> expected = new TreeSet<>(Labels.Bytewise.ORDER);
+            series.keySet().forEach(each -> expected.add(each.has(name) ? each.get(name) : known));
+            BudgetScope meanwhile = BudgetScope.unlimited();
+            ChargedStrings found = new ChargedStrings(limit, BudgetScope.unlimited());
+            found.add(known);
+            Selection all = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE, limit);
+
+            block.labelValues(name, all, Tombstones.NONE, Piece.WHOLE, meanwhile, found);
+
+            assertThat(found.toSorted()).isEqualTo(expected.stream().limit(limit).toList());
+            assertThat(meanwhile.usedBytes()).isZero();
+          }
+        }
       }
     }
   }

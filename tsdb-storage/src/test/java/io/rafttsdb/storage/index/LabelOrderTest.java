@@ -89,10 +89,8 @@ final class LabelOrderTest {
         live.keySet().removeIf(_ -> random.nextInt(4) == 0);
         assertThat(index.removal().step(Long.MAX_VALUE, live::containsKey)).isTrue();
       }
-      List<String> found = new ArrayList<>();
-      index
-          .seriesByValue("a", nextRef, BudgetScope.unlimited())
-          .forEachRemaining(each -> found.add(each.text()));
+      SortedValues values = index.sortedValues("a", BudgetScope.unlimited());
+      List<String> found = IntStream.range(0, values.count()).mapToObj(values::text).toList();
       assertThat(found).isEqualTo(List.copyOf(new TreeSet<>(live.values())));
     }
   }
