@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.PackedStrings;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,7 +29,7 @@ public final class JsonOutput {
   /** Room for a timestamp, a value and their punctuation. */
   private static final int SAMPLE_BYTES_MAX = 2 * FloatText.BYTES_MAX;
 
-  private static final int PLAIN_LABELS_BYTES_MAX = BUFFER_BYTES / 4;
+  private static final int PLAIN_BYTES_MAX = BUFFER_BYTES / 4;
   private static final long EACH_BYTE = 0x0101010101010101L;
   private static final VarHandle WORDS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -144,6 +145,9 @@ public final class JsonOutput {
 
   /** Writes a quoted and escaped string. */
   public void string(String text) throws IOException {
+    if (plainString(text)) {
+      return;
+    }
     one('"');
     byte[] bytes = text.getBytes(UTF_8);
     if (isPlain(bytes)) {
@@ -152,6 +156,31 @@ public final class JsonOutput {
       escaped(bytes);
     }
     one('"');
+  }
+
+  /**
+   * Writes a string without a copy if it is short, ASCII and needs no escapes, as most are.
+   * Otherwise writes nothing, and returns false.
+   */
+  private boolean plainString(String text) throws IOException {
+    int size = text.length();
+    if (size > PLAIN_BYTES_MAX) {
+      return false;
+    }
+    reserve(size + 2);
+    byte[] to = buffer;
+    int first = length + 1;
+    for (int i = 0; i < size; i++) {
+      char c = text.charAt(i);
+      if (c < ' ' || c > '~' || c == '"' || c == '\\') {
+        return false;
+      }
+      to[first + i] = (byte) c;
+    }
+    to[length] = '"';
+    to[first + size] = '"';
+    length = first + size + 1;
+    return true;
   }
 
   private static boolean isPlain(byte[] bytes) {
@@ -221,7 +250,52 @@ public final class JsonOutput {
   }
 
   public void strings(List<String> texts) throws IOException {
-    array(texts, this::string);
+    if (texts instanceof PackedStrings packed) {
+      array(packed.pages(), this::elements);
+    } else {
+      array(texts, this::string);
+    }
+  }
+
+  /** Writes the strings of a page with commas between them. */
+  private void elements(PackedStrings.Page page) throws IOException {
+    byte[] bytes = page.bytes();
+    int size = bytes.length + 3 * page.count(); // two quotes and a comma each
+    if (size > BUFFER_BYTES || !isPlainAscii(bytes)) {
+      for (int i = 0; i < page.count(); i++) {
+        if (i > 0) {
+          comma();
+        }
+        string(page.text(i));
+      }
+      return;
+    }
+    reserve(size);
+    byte[] to = buffer;
+    int at = length;
+    int start = 0;
+    for (int end : page.ends()) {
+      to[at++] = '"';
+      System.arraycopy(bytes, start, to, at, end - start);
+      at += end - start;
+      to[at++] = '"';
+      to[at++] = ',';
+      start = end;
+    }
+    length = at - 1;
+  }
+
+  /** Checks eight bytes at a time; false for fewer. */
+  private static boolean isPlainAscii(byte[] bytes) {
+    int last = bytes.length - Long.BYTES;
+    if (last < 0) {
+      return false;
+    }
+    long special = specialBytes((long) WORDS.get(bytes, last));
+    for (int at = 0; at < last; at += Long.BYTES) {
+      special |= specialBytes((long) WORDS.get(bytes, at));
+    }
+    return special == 0;
   }
 
   public void labels(Labels labels) throws IOException {
@@ -236,7 +310,7 @@ public final class JsonOutput {
    * Otherwise writes nothing, and returns false.
    */
   private boolean plainLabels(byte[] bytes) throws IOException {
-    if (bytes.length < Long.BYTES || bytes.length > PLAIN_LABELS_BYTES_MAX) {
+    if (bytes.length < Long.BYTES || bytes.length > PLAIN_BYTES_MAX) {
       return false;
     }
     reserve(3 * bytes.length + 2 * Long.BYTES); // a length byte becomes two quotes and a separator

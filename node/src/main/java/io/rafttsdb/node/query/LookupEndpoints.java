@@ -58,6 +58,11 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     List<T> in(Read read, List<Selection> selections) throws ApiError, InterruptedException;
   }
 
+  @FunctionalInterface
+  private interface ListWriter<T> {
+    void write(JsonOutput json, List<T> found) throws IOException;
+  }
+
   HttpReply series(HttpRequest request) throws ApiError, InterruptedException {
     if (request.parameterValues("match[]").isEmpty()) {
       throw ApiError.badData("no match[] parameter provided");
@@ -66,7 +71,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     return answer(
         request,
         (read, selections) -> read.call(() -> series(read, selections, limit)),
-        json -> json::labels);
+        (json, all) -> json.array(all, json::labels));
   }
 
   /** The matching series, sorted and distinct. More than the limit means that there are more. */
@@ -182,7 +187,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     return answer(
         request,
         (read, selections) -> read.lookUp(budget -> lookup.in(read.storage(), selections, budget)),
-        json -> json::string);
+        JsonOutput::strings);
   }
 
   /** One more than is sent shows whether the answer is truncated. */
@@ -190,8 +195,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     return limit == Selection.UNLIMITED ? selections : Selection.limited(selections, limit + 1);
   }
 
-  private <T> HttpReply answer(
-      HttpRequest request, Lookup<T> lookup, Function<JsonOutput, JsonOutput.Fragment<T>> writer)
+  private <T> HttpReply answer(HttpRequest request, Lookup<T> lookup, ListWriter<T> writer)
       throws ApiError, InterruptedException {
     ReadParameters parameters = new ReadParameters(request);
     int limit = parameters.limit();
@@ -220,16 +224,13 @@ record LookupEndpoints(PromQl engine, Reads reads) {
   }
 
   private static <T> HttpReply reply(
-      List<T> found,
-      int limit,
-      List<String> warnings,
-      Function<JsonOutput, JsonOutput.Fragment<T>> writer) {
+      List<T> found, int limit, List<String> warnings, ListWriter<T> writer) {
     boolean isTruncated = found.size() > limit;
     List<T> sent = isTruncated ? found.subList(0, limit) : found;
     if (isTruncated) {
       warnings.add(PrometheusApi.TRUNCATED);
     }
-    return PrometheusApi.success(json -> json.array(sent, writer.apply(json)), warnings, List.of());
+    return PrometheusApi.success(json -> writer.write(json, sent), warnings, List.of());
   }
 
   /**

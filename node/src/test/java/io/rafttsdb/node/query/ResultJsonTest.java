@@ -11,15 +11,20 @@ import io.rafttsdb.promql.value.SparseCounts;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.promql.value.Value.Points;
 import io.rafttsdb.storage.model.BucketLayout;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
+import io.rafttsdb.storage.model.PackedStrings;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -118,6 +123,50 @@ class ResultJsonTest {
         .isEqualTo(
             JsonOutput.bytes(
                 json -> json.array(expected, each -> json.object(each, json::string))));
+  }
+
+  @Test
+  void stringsAreEscapedWhereverTheBufferEnds() {
+    Map<String, String> escaped =
+        Map.of("", "", "\"", "\\\"", "\\", "\\\\", "\n", "\\n", "\037", "\\u001f", "é日", "é日");
+    List<String> texts = new ArrayList<>();
+    List<String> expected = new ArrayList<>();
+    for (int length = 0; length < 5000; length += 1 + length / 50) {
+      String plain = "~".repeat(length);
+      escaped.forEach((text, json) -> {
+        texts.add(plain + text);
+        expected.add('"' + plain + json + '"');
+      });
+    }
+
+    assertThat(new String(JsonOutput.bytes(json -> json.strings(texts)), UTF_8))
+        .isEqualTo("[" + String.join(",", expected) + "]");
+  }
+
+  @Test
+  void packedStringsAreWrittenLikeAnyOthers() {
+    Random random = new Random(1);
+    for (int round = 0; round < 200; round++) {
+      ChargedStrings found = new ChargedStrings(Integer.MAX_VALUE, BudgetScope.unlimited());
+      String filler = "x".repeat(random.nextInt(80));
+      List<String> texts =
+          IntStream.range(0, 1 + random.nextInt(round % 4 == 0 ? 3 : 1500))
+              .mapToObj(i ->
+                  (1000 + i) + filler + (random.nextInt(500) == 0 ? (char) random.nextInt(40) : ""))
+              .toList();
+      for (int from = 0; from < texts.size(); from += PackedStrings.PAGE_STRINGS) {
+        List<String> page =
+            texts.subList(from, Math.min(texts.size(), from + PackedStrings.PAGE_STRINGS));
+        int[] ends = page.stream().mapToInt(String::length).toArray();
+        Arrays.parallelPrefix(ends, Integer::sum);
+        found.addSorted(new PackedStrings.Page(String.join("", page).getBytes(UTF_8), ends));
+      }
+      List<String> packed = found.toSorted();
+
+      assertThat(packed).isInstanceOf(PackedStrings.class).isEqualTo(texts);
+      assertThat(JsonOutput.bytes(json -> json.strings(packed)))
+          .isEqualTo(JsonOutput.bytes(json -> json.strings(texts)));
+    }
   }
 
   private static String mostlyPlainText(Random random) {

@@ -1,7 +1,5 @@
 package io.rafttsdb.storage.file;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.storage.model.Uvarint;
 import java.io.IOException;
 import java.util.HexFormat;
@@ -139,15 +137,6 @@ public final class FileScanner {
     byte[] bytes = new byte[count];
     bytes(bytes, 0, count);
     return bytes;
-  }
-
-  /** Reads the next bytes as UTF-8. The caller must have validated the count. */
-  public String text(int count) throws IOException {
-    if (count > limit - at) {
-      return new String(bytes(count), UTF_8);
-    }
-    at += count;
-    return new String(window, at - count, count, UTF_8);
   }
 
   public void bytes(byte[] target, int start, int count) throws IOException {

@@ -10,11 +10,12 @@ import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
 import io.rafttsdb.storage.index.IndexFormat.Section;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.PackedStrings;
+import io.rafttsdb.storage.model.PackedStrings.Page;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -32,11 +33,12 @@ record PostingsTable(
 
   private static final int WINDOW_BYTES = 1 << 10;
 
-  /** Values that are decoded with one charge; a multiple of {@link #STEP}. */
-  private static final int BATCH_VALUES = 8 * STEP;
+  /** A value's end in its page, and the string that it may become, without its characters. */
+  private static final long VALUE_BYTES =
+      Integer.BYTES + BudgetScope.SLOT_BYTES + BudgetScope.bytesOf("");
 
-  /** A string in a list, without its characters. */
-  private static final long VALUE_BYTES = BudgetScope.SLOT_BYTES + BudgetScope.bytesOf("");
+  /** The entries, the page, and a string of up to two bytes a character. */
+  private static final int VALUE_COPIES = 4;
 
   private static final byte[] EMPTY = {};
 
@@ -53,25 +55,13 @@ record PostingsTable(
     long postings;
 
     void read(FileScanner in) throws IOException {
-      name = in.bytes(nameLength(in));
-      value = in.bytes(in.length("a label value"));
-      postings = in.uvarint();
-    }
-
-    /** Reads an entry, of which only the value is allocated. */
-    static String readValue(FileScanner in) throws IOException {
-      in.skip(nameLength(in));
-      String text = in.text(in.length("a label value"));
-      long _ = in.uvarint();
-      return text;
-    }
-
-    private static int nameLength(FileScanner in) throws IOException {
       int strings = in.uint8();
       if (strings != IndexFormat.POSTINGS_KEY_STRINGS) {
         throw in.corrupt("an entry of 2 strings", "" + strings);
       }
-      return in.length("a label name");
+      name = in.bytes(in.length("a label name"));
+      value = in.bytes(in.length("a label value"));
+      postings = in.uvarint();
     }
 
     boolean is(byte[] wantedName, byte[] wantedValue) {
@@ -191,36 +181,49 @@ record PostingsTable(
     }
   }
 
-  /** Adds all values of a name, in batches. The sampled offsets tell what each may take. */
+  /** Adds all values of a name, page by page. The sampled offsets tell what each may take. */
   void addValues(String name, ChargedStrings found, BudgetScope budget) throws IOException {
     Name range = ranges.get(name);
     if (range == null) {
       return;
     }
     long position = range.position;
-    for (int at = range.first; at < range.end; ) {
+    for (int at = range.first; at < range.end; at += PackedStrings.PAGE_STRINGS) {
       ReadInterrupted.check();
-      int count = Math.min(BATCH_VALUES - at % BATCH_VALUES, range.end - at);
-      at += count;
-      long endPosition = positionOf(Math.ceilDiv(at, STEP));
-      long bytes = VALUE_BYTES * count + Character.BYTES * (endPosition - position);
+      int count = Math.min(PackedStrings.PAGE_STRINGS, range.end - at);
+      long endPosition = positionOf(Math.ceilDiv(at + count, STEP));
+      long bytes = VALUE_BYTES * count + VALUE_COPIES * (endPosition - position);
       budget.charge(bytes);
-      List<String> values = readValues(new FileScanner(file, position, endPosition), count);
+      byte[] entries = new byte[Math.toIntExact(endPosition - position)];
+      file.read(position, entries, 0, entries.length);
+      int[] ends = new int[count];
+      position += moveValuesToFront(entries, ends);
+      Page values = new Page(Arrays.copyOf(entries, ends[count - 1]), ends);
       found.addSorted(values);
       budget.release(bytes);
-      if (found.isBeyondLimit(values.getLast())) {
+      if (found.isBeyondLimit(values.lastText())) {
         return;
       }
-      position = endPosition;
     }
   }
 
-  private static List<String> readValues(FileScanner in, int count) throws IOException {
-    List<String> values = new ArrayList<>(count);
-    for (int i = 0; i < count; i++) {
-      values.add(Entry.readValue(in));
+  /**
+   * Notes where each value ends, and returns the size of their entries. Needs no {@link Entry}:
+   * {@link #read} has checked the entries, and the file gives only the bytes that it had then.
+   */
+  private static int moveValuesToFront(byte[] entries, int[] ends) {
+    int at = 0;
+    int length = 0;
+    for (int i = 0; i < ends.length; i++) {
+      int value = Labels.endOfString(entries, at + 1); // after the count of strings and the name
+      int start = Labels.startOfString(entries, value);
+      int postings = Labels.endOfString(entries, value);
+      at = Labels.startOfString(entries, postings); // a uvarint, like a length
+      System.arraycopy(entries, start, entries, length, postings - start);
+      length += postings - start;
+      ends[i] = length;
     }
-    return values;
+    return at;
   }
 
   /** The file offset of a sampled entry; after the last one, of the table's end. */

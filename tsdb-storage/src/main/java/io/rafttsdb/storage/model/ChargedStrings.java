@@ -1,8 +1,11 @@
 package io.rafttsdb.storage.model;
 
 import io.rafttsdb.storage.model.Labels.Bytewise;
+import io.rafttsdb.storage.model.PackedStrings.Page;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,6 +20,12 @@ public class ChargedStrings {
    * In order of arrival. An index hands them on sorted, and then neither set nor sort is needed.
    */
   private final List<String> found = new ArrayList<>();
+
+  /**
+   * Has the strings instead, as long as all came in ascending pages of ASCII. They are charged as
+   * if they were unpacked.
+   */
+  private final Deque<Page> packed = new ArrayDeque<>();
 
   /** The same strings; null as long as each one asked about came after all others. */
   private @Nullable Set<String> distinct;
@@ -52,8 +61,15 @@ public class ChargedStrings {
   }
 
   private boolean isAfterAll(String text) {
+    unpack();
     return distinct == null
         && (found.isEmpty() || Bytewise.ORDER.compare(found.getLast(), text) < 0);
+  }
+
+  private void unpack() {
+    while (!packed.isEmpty()) {
+      found.addAll(packed.removeFirst().texts());
+    }
   }
 
   private Set<String> distinct() {
@@ -87,8 +103,29 @@ public class ChargedStrings {
     }
   }
 
+  /** The same for a page, which is kept as it is if nothing else has to be merged with it. */
+  public void addSorted(Page page) {
+    if (!canKeep(page)) {
+      addSorted(page.texts());
+      return;
+    }
+    budget.work(page.count());
+    budget.charge(EMPTY_BYTES * page.count() + page.bytes().length);
+    packed.addLast(page);
+  }
+
+  private boolean canKeep(Page page) {
+    Page before = packed.peekLast();
+    return found.isEmpty()
+        && (long) packed.size() * PackedStrings.PAGE_STRINGS + page.count() < limit
+        && page.isAscii()
+        && (before == null
+            || (before.count() == PackedStrings.PAGE_STRINGS
+                && before.lastText().compareTo(page.text(0)) < 0));
+  }
+
   private boolean appendAll(List<String> texts) {
-    if (texts.size() >= limit - found.size() || !isAfterAll(texts.getFirst())) {
+    if (!isAfterAll(texts.getFirst()) || texts.size() >= limit - found.size()) {
       return false;
     }
     long bytes = 0;
@@ -122,7 +159,8 @@ public class ChargedStrings {
   /** Ends the lookup: only the returned list stays charged. Sorted bytewise. */
   public List<String> toSorted() {
     keepFirst();
-    budget.release((long) BudgetScope.ENTRY_BYTES * found.size());
-    return found;
+    List<String> all = packed.isEmpty() ? found : new PackedStrings(packed);
+    budget.release((long) BudgetScope.ENTRY_BYTES * all.size());
+    return all;
   }
 }

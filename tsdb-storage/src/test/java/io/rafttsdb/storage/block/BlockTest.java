@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.block;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +16,7 @@ import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.PackedStrings.Page;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.SeededTest;
@@ -115,22 +117,32 @@ class BlockTest {
     List<String> rare = List.of("é", "日", "\uFF5E", "\uD83D\uDE00", "x".repeat(40_000));
     for (String name : List.of("a", "b", "c")) {
       for (int left = seed == 0 ? 256 : random.nextInt(1, 900); left > 0; left--) {
-        String start = random.nextInt(200) == 0 ? rare.get(random.nextInt(rare.size())) : "";
+        String start =
+            seed > 1 && random.nextInt(400) == 0 ? rare.get(random.nextInt(rare.size())) : "";
         series.put(Labels.of(name, start + left), samples);
       }
     }
     try (Block block = Block.open(RandomSeries.write(directory, ULID, series))) {
       for (String name : List.of("a", "b", "c", "absent")) {
         for (int limit : List.of(Selection.UNLIMITED, 1 + random.nextInt(600))) {
-          for (String known : List.of("0", "3", "z")) {
+          for (String known : List.of("", "0", "3", "z")) {
             SortedSet<String> expected = new TreeSet<>(Labels.Bytewise.ORDER);
             series.keySet().forEach(each -> expected.add(each.has(name) ? each.get(name) : known));
             BudgetScope meanwhile = BudgetScope.unlimited();
             ChargedStrings found = new ChargedStrings(limit, BudgetScope.unlimited());
-            found.add(known);
+            if (known.isEmpty()) {
+              expected.remove(known);
+            } else if (random.nextBoolean()) {
+              found.add(known);
+            } else {
+              found.addSorted(new Page(known.getBytes(UTF_8), new int[] {1}));
+            }
             Selection all = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE, limit);
 
             block.labelValues(name, all, Tombstones.NONE, Piece.WHOLE, meanwhile, found);
+            if (random.nextBoolean()) { // as from the next block
+              block.labelValues(name, all, Tombstones.NONE, Piece.WHOLE, meanwhile, found);
+            }
 
             assertThat(found.toSorted()).isEqualTo(expected.stream().limit(limit).toList());
             assertThat(meanwhile.usedBytes()).isZero();
