@@ -8,6 +8,7 @@ import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpResponse;
@@ -228,6 +229,7 @@ final class ReplySender {
     private final HttpReply reply;
     private final byte[] buffer = new byte[HttpServer.CHUNK_BYTES];
     private int buffered;
+    private final ChunkSink sink = new ChunkSink();
     private @Nullable OutputStream chunks; // set once the head is sent
 
     BodyStream(HttpReply reply) {
@@ -281,8 +283,8 @@ final class ReplySender {
       boolean compress = gzip && isCompressible(reply);
       HttpResponse response = head(reply, compress);
       HttpUtil.setTransferEncodingChunked(response, knowsChunks);
-      await(channel.writeAndFlush(response));
-      ChunkSink sink = new ChunkSink();
+      boolean goesWithChunk = buffered > 0 && !headOnly;
+      var _ = goesWithChunk ? channel.write(response) : channel.writeAndFlush(response);
       return compress ? new FastGzip(sink) : sink;
     }
 
@@ -291,14 +293,22 @@ final class ReplySender {
         sendBytes(reply, buffer, buffered, sent);
         return;
       }
+      ByteArrayOutputStream rest = new ByteArrayOutputStream();
+      sink.collected = rest;
       drain().close();
-      sent.setSuccess();
+      sink.end(rest.toByteArray(), sent);
     }
   }
 
-  /** Sends each write as a chunk, while the next is produced. Closing it ends the body. */
+  /**
+   * Sends each write as a chunk, while the next is produced. The last ones go with the body's end,
+   * since each hand-over to the event loop wakes one thread and stops another.
+   */
   private final class ChunkSink extends OutputStream {
     private ChannelFuture previous = channel.newSucceededFuture();
+
+    /** Once set, it takes the writes. */
+    private @Nullable ByteArrayOutputStream collected;
 
     @Override
     public void write(int b) throws IOException {
@@ -307,7 +317,12 @@ final class ReplySender {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
-      if (length > 0 && !headOnly) {
+      if (length == 0 || headOnly) {
+        return;
+      }
+      if (collected != null) {
+        collected.write(bytes, offset, length);
+      } else {
         await(previous);
         previous = channel.writeAndFlush(new DefaultHttpContent(copy(bytes, offset, length)));
       }
@@ -317,10 +332,9 @@ final class ReplySender {
       return channel.alloc().buffer(length).writeBytes(bytes, offset, length);
     }
 
-    @Override
-    public void close() throws IOException {
+    void end(byte[] rest, ChannelPromise sent) throws IOException {
       await(previous); // a body that lacks a chunk must not look complete
-      await(channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT));
+      var _ = channel.writeAndFlush(new DefaultLastHttpContent(copy(rest, 0, rest.length)), sent);
     }
   }
 
