@@ -5,6 +5,7 @@ import io.rafttsdb.cli.command.Randomness;
 import io.rafttsdb.cli.demo.DemoLayout;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.Consistency;
+import io.rafttsdb.client.Lookup;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.RemoteWriteRequest;
@@ -268,6 +269,8 @@ final class TrainCommand implements Callable<Integer> {
             var _ = client.query(query, end, options);
             var _ = client.queryRange(query, start, end, Duration.ofMinutes(1), options);
           }
+          var _ = client.labelNames(Lookup.ALL, options);
+          var _ = client.labelValues("host", Lookup.ALL, options);
         }
       }
     }
