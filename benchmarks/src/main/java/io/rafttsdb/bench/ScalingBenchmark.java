@@ -30,8 +30,11 @@ final class ScalingBenchmark {
   /** In each round a system repeats a query for at least this long. */
   private static final long TURN_NANOS = 600_000_000;
 
-  /** The small node needs many answers to be compiled; a cold one would understate the growth. */
-  private static final int WARM_UP_TURNS = 5;
+  /**
+   * Each system first repeats a query for this long. A node needs thousands of short answers to be
+   * compiled, and a cold small one would understate the growth.
+   */
+  private static final long WARM_UP_NANOS = 5_000_000_000L;
 
   private static final String ALL = "{hostname!=\"\"}";
   private static final long LOOKUP_MS = Duration.ofHours(2).toMillis();
@@ -46,6 +49,24 @@ final class ScalingBenchmark {
 
   private static final BenchQuery MERGING =
       new BenchQuery("merge", Kind.INSTANT, 0, 0, "count(last_over_time(" + ALL + "[8h]))");
+
+  private enum Place {
+    HEAD("Head"),
+    BLOCK("block"),
+    BOTH("both");
+
+    private final String text;
+
+    Place(String text) {
+      this.text = text;
+    }
+  }
+
+  private record Row(BenchQuery query, Place place) {
+    String name() {
+      return query.name() + ", " + place.text;
+    }
+  }
 
   private final RunningContender small;
   private final RunningContender large;
@@ -70,6 +91,7 @@ final class ScalingBenchmark {
   public static void main(String[] arguments) throws Exception {
     Arguments given = Arguments.parse(arguments, "--series", "--rounds", "--query", "--data");
     Path data = given.path("--data", "data");
+    List<Row> rows = rowsWith(given.text("--query").orElse(""));
     Contender ours = new Contender.RaftTsdb(1, /* isBaseline= */ false);
     Contender peer = new Contender.Prometheus();
     if (!peer.takesPart()) {
@@ -79,11 +101,25 @@ final class ScalingBenchmark {
         RunningContender large = RunningContender.start(ours, data.resolve("large"));
         RunningContender small = RunningContender.start(ours, data.resolve("small"))) {
       new ScalingBenchmark(small, large, prometheus, given.number("--rounds", 3))
-          .run(given.number("--series", 1_000_000), given.text("--query").orElse(""));
+          .run(given.number("--series", 1_000_000), rows);
     }
   }
 
-  private void run(int series, String only) throws IOException, InterruptedException {
+  private static List<Row> rowsWith(String text) {
+    List<Row> all = new ArrayList<>();
+    QUERIES.forEach(query -> all.add(new Row(query, Place.HEAD)));
+    QUERIES.forEach(query -> all.add(new Row(query, Place.BLOCK)));
+    all.add(new Row(MERGING, Place.BOTH));
+    List<Row> rows = all.stream().filter(row -> row.name().contains(text)).toList();
+    if (rows.isEmpty()) {
+      throw new IllegalArgumentException(
+          "--query expects a part of one of these names: "
+              + String.join("; ", all.stream().map(Row::name).toList()));
+    }
+    return rows;
+  }
+
+  private void run(int series, List<Row> rows) throws IOException, InterruptedException {
     Workload few = new Workload("small", series / FACTOR, SAMPLES_PER_SERIES);
     Workload many = new Workload("large", series, SAMPLES_PER_SERIES);
     writeBlock(prometheus, many);
@@ -98,15 +134,8 @@ final class ScalingBenchmark {
         few.series(),
         many.series());
     System.out.println("|---|---:|---:|---:|---:|---:|");
-    List<BenchQuery> queries = QUERIES.stream().filter(each -> each.name().contains(only)).toList();
-    for (BenchQuery query : queries) {
-      measure("Head", query, headEnd);
-    }
-    for (BenchQuery query : queries) {
-      measure("block", query, blockEnd);
-    }
-    if (MERGING.name().contains(only)) {
-      measure("both", MERGING, headEnd);
+    for (Row row : rows) {
+      measure(row);
     }
   }
 
@@ -134,26 +163,25 @@ final class ScalingBenchmark {
     QueriesBenchmark.awaitRest(system.contender(), system.tree());
   }
 
-  private void measure(String place, BenchQuery query, Instant end) throws IOException {
-    String target = query.target(end.toEpochMilli());
-    boolean agree = agree(query, target);
-    for (int turn = 0; turn < WARM_UP_TURNS; turn++) {
-      new Timing(small, target).takeTurn();
+  private void measure(Row row) throws IOException {
+    Instant end = row.place() == Place.BLOCK ? blockEnd : headEnd;
+    String target = row.query().target(end.toEpochMilli());
+    boolean agree = agree(row.query(), target);
+    for (RunningContender system : List.of(small, large, prometheus)) {
+      new Timing(system, target).repeatFor(WARM_UP_NANOS);
     }
-    new Timing(large, target).takeTurn();
     Timing few = new Timing(small, target);
     Timing many = new Timing(large, target);
     Timing peer = new Timing(prometheus, target);
     for (int round = 0; round < rounds; round++) {
-      few.takeTurn();
-      many.takeTurn();
-      peer.takeTurn();
+      few.repeatFor(TURN_NANOS);
+      many.repeatFor(TURN_NANOS);
+      peer.repeatFor(TURN_NANOS);
     }
     System.out.printf(
         Locale.ROOT,
-        "| %s, %s%s | %s | %s | %s | %.1f | %.2f |%n",
-        query.name(),
-        place,
+        "| %s%s | %s | %s | %s | %.1f | %.2f |%n",
+        row.name(),
         agree ? "" : " (THE ANSWERS DIFFER)",
         few.cell(),
         many.cell(),
@@ -183,9 +211,9 @@ final class ScalingBenchmark {
       this.target = target;
     }
 
-    void takeTurn() throws IOException {
+    void repeatFor(long leastNanos) throws IOException {
       cpuSeconds -= system.tree().cpuSeconds();
-      for (long spent = 0; spent < TURN_NANOS; spent += nanos.getLast()) {
+      for (long spent = 0; spent < leastNanos; spent += nanos.getLast()) {
         long start = System.nanoTime();
         // Discarded as it arrives: buffering hundreds of megabytes would measure this process.
         try (InputStream answer = system.url().resolve(target).toURL().openStream()) {
@@ -202,7 +230,7 @@ final class ScalingBenchmark {
 
     String cell() {
       return String.format(
-          Locale.ROOT, "%.1f (%.1f)", medianMs(), cpuSeconds * 1000 / nanos.size());
+          Locale.ROOT, "%.2f (%.2f)", medianMs(), cpuSeconds * 1000 / nanos.size());
     }
   }
 }
