@@ -59,8 +59,8 @@
     <airlift.compressor.version>3.16</airlift.compressor.version>
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.4.0</awaitility.version>
-    <aws.version>2.59.7</aws.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <aws.version>2.59.16</aws.version>
     <errorprone.version>2.50.0</errorprone.version>
     <influxdb.client.version>7.3.0</influxdb.client.version>
     <jackson.version>2.23.1</jackson.version>
@@ -73,7 +73,7 @@
     <metrics.version>4.2.40</metrics.version>
     <micrometer.version>1.18.1</micrometer.version>
     <netty.version>4.2.22.Final</netty.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <protobuf.version>4.37.1</protobuf.version>
