@@ -150,6 +150,10 @@ public final class ReplicaMetrics {
         "snapshot_log_bytes",
         "Bytes of log applied since the last snapshot.",
         () -> taker.stats().logBytes());
+    gauge(
+        "snapshot_due_log_bytes",
+        "Bytes of log after which the next snapshot is due.",
+        () -> taker.stats().dueLogBytes());
     counter(
         "snapshots_installed_total",
         "Snapshots installed from other nodes.",

@@ -12,6 +12,7 @@ import io.rafttsdb.raft.check.StampWatch;
 import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.raft.log.FiledMembers;
 import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.raft.log.LogReserve;
 import io.rafttsdb.raft.ratis.DurableVotes;
 import io.rafttsdb.raft.ratis.ForcedIndex;
 import io.rafttsdb.raft.ratis.ForgottenMembers;
@@ -20,6 +21,7 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
@@ -46,6 +48,8 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The Ratis state machine: applies the log to the shard, synchronously and in order, on one thread.
@@ -55,6 +59,7 @@ import org.jspecify.annotations.Nullable;
  * {@link FatalHandler} and are then thrown, so that Ratis applies nothing more.
  */
 final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Source {
+  private static final Logger LOG = LoggerFactory.getLogger(TsdbStateMachine.class);
 
   /** Answer of every applied entry; each node keeps it in Ratis's retry cache for a second. */
   private static final CompletableFuture<Message> APPLIED =
@@ -70,6 +75,10 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
   private final Runnable leaderChanged;
   private final ForcedIndex forced = new ForcedIndex();
   private volatile @Nullable FiledMembers members;
+
+  /** Kept, since the server no longer has it when the last snapshot is taken. */
+  private volatile RaftServer.@Nullable Division division;
+
   private final int number;
   private final Shard shard;
   private volatile boolean stopping;
@@ -141,7 +150,9 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
     members = new FiledMembers(storage.getStorageDir().getCurrentDir().toPath());
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);
-    DurableVotes.install(server.getDivision(groupId), storage, HardState::write);
+    RaftServer.Division own = server.getDivision(groupId);
+    division = own;
+    DurableVotes.install(own, storage, HardState::write);
   }
 
   /** A received snapshot is about to replace the state; the current one keeps serving queries. */
@@ -300,7 +311,33 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
         stopping
             ? taker.takeLast(last.getTerm(), last.getIndex())
             : taker.take(last.getTerm(), last.getIndex());
-    return members().allowsPurge(purgeIndex) ? purgeIndex : SnapshotTaker.KEEP_LOG;
+    if (purgeIndex != SnapshotTaker.KEEP_LOG) {
+      purge(purgeIndex);
+    }
+    return SnapshotTaker.KEEP_LOG;
+  }
+
+  /** Ratis would purge to what takeSnapshot returns, but fails if that precedes its start. */
+  private void purge(long coveredIndex) {
+    RaftServer.Division own = requireNonNull(division);
+    Path directory = own.getRaftStorage().getStorageDir().getCurrentDir().toPath();
+    long index =
+        taker
+            .reserve()
+            .map(reserve -> Math.min(coveredIndex, lastIndexBefore(reserve, directory)))
+            .orElse(coveredIndex);
+    if (index >= 0 && members().allowsPurge(index)) {
+      var _ = own.getRaftLog().purge(index); // which logs its failure
+    }
+  }
+
+  private static long lastIndexBefore(SnapshotTaker.Reserve reserve, Path directory) {
+    try {
+      return LogReserve.lastIndexBefore(directory, reserve.bytes(), reserve.age());
+    } catch (IOException e) {
+      LOG.warn("listing the Raft log failed, so it is kept until the next snapshot", e);
+      return SnapshotTaker.KEEP_LOG;
+    }
   }
 
   @Override

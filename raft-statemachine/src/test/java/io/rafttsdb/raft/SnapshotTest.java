@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
+import io.rafttsdb.storage.SnapshotTaker;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -106,6 +109,38 @@ class SnapshotTest {
     assertThat(replica.storage().publishedIndex()).isGreaterThanOrEqualTo(last);
     replica.awaitReadable(TestCluster.PATIENCE);
     assertThat(samples(replica)).isEqualTo(written);
+    cluster.close();
+    assertThat(cluster.failures).isEmpty();
+  }
+
+  @Test
+  void aSmallHeadGetsItsSnapshotsEarlyAndKeepsTheConfiguredLog() throws Exception {
+    long configuredBytes = 30 << 20;
+    cluster.limits = TestLimits.withSnapshots(cluster.limits, configuredBytes, Duration.ofDays(1));
+    cluster.startAll();
+    write(1);
+    SampleBatch.Builder repeats = new SampleBatch.Builder().series(Labels.of("__name__", "a"));
+    for (int i = 0; i < 100_000; i++) {
+      repeats.sample(TestCluster.START_MS, 0);
+    }
+    SampleBatch large = repeats.build();
+    for (int start = 0; start < 2; start++) {
+      long first = firstIndexOfLog();
+      SnapshotTaker taker = cluster.replica(0).prepared().storage.snapshots();
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .pollInterval(Duration.ofMillis(1))
+          .until(() -> {
+            cluster.write(large);
+            return firstIndexOfLog() > first;
+          });
+      assertThat(taker.stats().dueLogBytes()).isEqualTo(8 << 20);
+      cluster.stop(0);
+      assertThat(segments().stream().mapToLong(file -> file.toFile().length()).sum())
+          .isGreaterThanOrEqualTo(configuredBytes);
+      cluster.start(0).awaitReadable(TestCluster.PATIENCE);
+    }
+    assertThat(samples(cluster.replica(0))).isEqualTo(written);
     cluster.close();
     assertThat(cluster.failures).isEmpty();
   }

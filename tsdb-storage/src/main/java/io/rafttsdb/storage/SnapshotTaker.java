@@ -32,12 +32,24 @@ import org.slf4j.LoggerFactory;
  * background. The log may be purged up to the <em>older</em> of the two retained snapshots, so that
  * either can be replayed from, or up to the only one if space is short. If this node could not
  * rebuild the state from its own files, it takes no snapshot, purges nothing and retries later.
+ *
+ * <p>A small state gets its snapshots early, so that a restart replays little. Those must not cost
+ * an absent follower its place in the log; see {@link #reserve}.
  */
 public final class SnapshotTaker {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotTaker.class);
 
   /** An image this small is not worth replacing to free space. */
   private static final long SMALL_IMAGE_BYTES = 4 << 20;
+
+  /** An early snapshot follows this many times its size of log, so that it costs writes little. */
+  private static final int EARLY_FACTOR = 3;
+
+  /** Less log is replayed in no time. */
+  private static final long EARLY_LOG_BYTES_MIN = 8 << 20;
+
+  /** Linking and forcing a block's files costs about as much as writing this much of an image. */
+  private static final long BLOCK_BYTES = 64 << 10;
 
   public static final long KEEP_LOG = -1;
 
@@ -53,7 +65,6 @@ public final class SnapshotTaker {
   private final AtomicLong logBytes = new AtomicLong(); // applied since the last freeze
   private volatile long lastNanos;
   private volatile long notBeforeNanos;
-  private volatile long writtenBytes;
   private volatile boolean wanted;
   private volatile boolean ended;
   private volatile boolean isRoomShort; // until there are two snapshots again
@@ -74,7 +85,8 @@ public final class SnapshotTaker {
   /**
    * When snapshots are due.
    *
-   * @param logBytes after this much log was applied, but at least the size of the last image
+   * @param logBytes after this much log was applied, but at least the size of the last image;
+   *     earlier if that image is small
    * @param interval after this long, if anything was applied
    * @param retry how long to wait after one that failed
    * @param stretch a factor of 1 or slightly more on the first two, so that nodes applying the same
@@ -94,7 +106,6 @@ public final class SnapshotTaker {
     this.members = List.copyOf(setup.members());
     this.lastNanos = nanoTime.getAsLong();
     this.notBeforeNanos = lastNanos;
-    this.writtenBytes = snapshots.newest().map(SnapshotManifest::writtenBytes).orElse(0L);
     setStart(newestIndex());
   }
 
@@ -112,7 +123,7 @@ public final class SnapshotTaker {
     return snapshots.newest().map(SnapshotManifest::index).orElse(Shard.NOTHING_PUBLISHED);
   }
 
-  /** Sets the index of the loaded snapshot: Ratis fails if told to purge to an earlier point. */
+  /** Sets the index of the loaded snapshot, so that no purge is due before the next one. */
   void setStart(long snapshotIndex) {
     reportedPurge = Math.max(snapshotIndex - 1, KEEP_LOG);
     logBytes.set(0);
@@ -156,18 +167,57 @@ public final class SnapshotTaker {
     if (nowNanos - notBeforeNanos < 0) {
       return false;
     }
-    long bytes = logBytes.get();
-    double bytesDue =
-        Math.max(schedule.logBytes * share.getAsDouble(), (double) writtenBytes) * schedule.stretch;
-    double nanosDue = schedule.interval.toNanos() * schedule.stretch;
-    if (bytes > 0 && (bytes >= bytesDue || nowNanos - lastNanos >= nanosDue)) {
-      wanted = true;
+    if (hasWaitedFully(nowNanos) || state.published().isReleasedAfter(purgeIndex())) {
+      wanted = true; // after a release, the snapshots and the log hold what the children took over
     }
-    if (state.published().isReleasedAfter(purgeIndex())) {
-      wanted = true; // the snapshots and the log still hold what the children have taken over
-    }
-    return wanted;
+    return wanted || isEarlyDue();
   }
+
+  private boolean isEarlyDue() {
+    return nanoTime.getAsLong() - notBeforeNanos >= 0 && logBytes.get() >= dueLogBytes();
+  }
+
+  private boolean hasWaitedFully(long nowNanos) {
+    long bytes = logBytes.get();
+    return bytes > 0
+        && (bytes >= fullLogBytes()
+            || nowNanos - lastNanos >= schedule.interval.toNanos() * schedule.stretch);
+  }
+
+  private long fullLogBytes() {
+    long imageBytes = snapshots.newest().map(SnapshotManifest::writtenBytes).orElse(0L);
+    return stretched(Math.max(schedule.logBytes * share.getAsDouble(), (double) imageBytes));
+  }
+
+  private long dueLogBytes() {
+    if (isRoomShort) {
+      return fullLogBytes(); // each snapshot then purges the whole log before it
+    }
+    long costBytes =
+        snapshots
+            .newest()
+            .map(last -> last.writtenBytes() + BLOCK_BYTES * last.blocks().size())
+            .orElse(0L);
+    long earlyBytes = Math.max(EARLY_LOG_BYTES_MIN, EARLY_FACTOR * costBytes);
+    return Math.min(stretched((double) earlyBytes), fullLogBytes());
+  }
+
+  private long stretched(double bytes) {
+    return Math.max(1, (long) (bytes * schedule.stretch));
+  }
+
+  /**
+   * Any thread: how much log a purge must leave, however new the snapshots are. Where they may be
+   * early, it is what two ordinary ones would have had between them.
+   */
+  public Optional<Reserve> reserve() {
+    return dueLogBytes() < fullLogBytes() && !state.published().isReleased()
+        ? Optional.of(new Reserve(fullLogBytes(), schedule.interval))
+        : Optional.empty();
+  }
+
+  /** The newest log of this size or this age, whichever is less. */
+  public record Reserve(long bytes, Duration age) {}
 
   /**
    * Any thread: stops snapshots and purges because the state is wrong. Waits for a running write.
@@ -185,7 +235,7 @@ public final class SnapshotTaker {
     if (ended) {
       return KEEP_LOG;
     }
-    if (wanted && !isWriting()) {
+    if ((wanted || isEarlyDue()) && !isWriting()) {
       wanted = false;
       if (!hasRoom()) {
         tryAgainLater(0);
@@ -306,13 +356,12 @@ public final class SnapshotTaker {
       boolean _ = snapshots.deleteOld(1);
     }
     isRoomShort = false;
-    writtenBytes = manifest.writtenBytes();
     writeSeconds = secondsSince(start);
     taken.increment();
     LOG.info(
         "wrote snapshot {} of {} bytes and {} blocks in {} s",
         manifest.name(),
-        writtenBytes,
+        manifest.writtenBytes(),
         manifest.blocks().size(),
         String.format(Locale.ROOT, "%.2f", writeSeconds));
   }
@@ -342,7 +391,13 @@ public final class SnapshotTaker {
 
   public Stats stats() {
     return new Stats(
-        taken.sum(), failed.sum(), uncovered.sum(), freezeSeconds, writeSeconds, logBytes.get());
+        taken.sum(),
+        failed.sum(),
+        uncovered.sum(),
+        freezeSeconds,
+        writeSeconds,
+        logBytes.get(),
+        dueLogBytes());
   }
 
   /**
@@ -351,6 +406,7 @@ public final class SnapshotTaker {
    * @param uncovered not taken because a part was missing
    * @param freezeSeconds how long the last one blocked apply
    * @param logBytes applied since the last one
+   * @param dueLogBytes at how many of those the next one is due
    */
   public record Stats(
       long taken,
@@ -358,5 +414,6 @@ public final class SnapshotTaker {
       long uncovered,
       double freezeSeconds,
       double writeSeconds,
-      long logBytes) {}
+      long logBytes,
+      long dueLogBytes) {}
 }

@@ -69,6 +69,9 @@ final class BlockShard implements AutoCloseable {
   /** How much of that room only urgent work may use. */
   long reserveBytes;
 
+  /** A snapshot is due after this many times 1,000 bytes of log. */
+  double share = 1;
+
   /** For each download that did not fit, whether it would instead of the old files. */
   final List<Boolean> shortages = new ArrayList<>();
 
@@ -119,7 +122,7 @@ final class BlockShard implements AutoCloseable {
               Thread _ = Thread.ofPlatform().start(writing);
             },
             () -> nanos,
-            () -> 1,
+            () -> share,
             Optional.of(directory.resolveSibling(FORMER)));
     parts =
         ShardDirectory.open(

@@ -20,6 +20,7 @@ import io.rafttsdb.storage.snapshot.SnapshotWriter.Uncovered;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -370,6 +371,24 @@ class SnapshotBlocksTest {
       taker.takeLast(1, shard.applied());
       assertThat(taker.stats().taken()).isEqualTo(1);
       assertThat(shard.snapshots.list()).hasSize(1);
+    }
+  }
+
+  /** With one snapshot and no reserve, each would purge what a follower is just about to need. */
+  @Test
+  void snapshotsAreEarlyOnlyWhileTheLogCanBeKept() throws Exception {
+    try (BlockShard shard = open()) {
+      shard.share = 64_000;
+      SnapshotTaker taker = shard.tsdb().snapshots();
+      shard.block(0);
+      taker.applied(8 << 20);
+      assertThat(taker.isDue(shard.applied())).isTrue();
+      assertThat(taker.reserve())
+          .contains(new SnapshotTaker.Reserve(64_000_000, Duration.ofDays(1)));
+
+      taker.giveRoom();
+      assertThat(taker.isDue(shard.applied())).isFalse();
+      assertThat(taker.reserve()).isEmpty();
     }
   }
 

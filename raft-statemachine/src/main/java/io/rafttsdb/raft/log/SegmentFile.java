@@ -1,6 +1,7 @@
 package io.rafttsdb.raft.log;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,6 +44,8 @@ record SegmentFile(Path path, long startIndex, long endIndex) {
     }
     try (Stream<Path> paths = Files.list(directory)) {
       return paths.toList();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
   }
 
