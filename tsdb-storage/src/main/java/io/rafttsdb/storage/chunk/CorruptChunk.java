@@ -5,7 +5,7 @@ public final class CorruptChunk extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  CorruptChunk(String message) {
+  public CorruptChunk(String message) {
     super(message);
   }
 }

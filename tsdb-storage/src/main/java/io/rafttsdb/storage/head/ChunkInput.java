@@ -7,9 +7,7 @@ import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkCut;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.chunk.Encoding;
-import io.rafttsdb.storage.chunk.HistogramReader;
 import io.rafttsdb.storage.chunk.HistogramWriter;
-import io.rafttsdb.storage.chunk.OpenHistograms;
 import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.chunk.XorWriter;
 import io.rafttsdb.storage.file.CorruptFile;
@@ -25,6 +23,7 @@ import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the pieces of a Head image; invalid data throws {@link CorruptFile}. Not thread-safe. */
@@ -282,12 +281,11 @@ final class ChunkInput {
     }
   }
 
-  /** Reads the chunks of a live series, and decodes the open one to restore its writer's state. */
-  MemSeries series(long ref, Labels labels) throws IOException {
+  /** Reads the in-order chunks of a live series; null if it has none. */
+  @Nullable OpenChunk inOrder(long ref) throws IOException {
     long count = input.uvarint();
-    MemSeries series = new MemSeries(head.table.pageFor(ref), ref, head.index.share(labels));
     if (count == 0) {
-      return series;
+      return null;
     }
     HeadChunk closed = null;
     long samples = 0;
@@ -295,55 +293,18 @@ final class ChunkInput {
       closed = closed(ref, closed, samples, head.immutableHeads.cutUpToMs());
       samples += closed.sampleCount();
     }
-    try {
-      resume(series, closed, samples);
-    } catch (CorruptChunk e) {
-      throw input.corrupt("a valid open chunk before this offset", String.valueOf(e.getMessage()));
-    }
-    return series;
-  }
-
-  private void resume(MemSeries series, @Nullable HeadChunk closed, long samplesBefore)
-      throws IOException {
     Encoding encoding = encoding();
     byte[] bytes = bytes(encoding);
-    SampleCursor samples = encoding.samples(bytes, XorReader.countOf(bytes));
-    samples.next();
-    long minMs = samples.timestampMs();
-    if (minMs < head.immutableHeads.cutUpToMs()
-        || (closed != null && minMs <= closed.closedMaxMs())) {
-      throw input.corrupt("an open chunk after all others", "one from " + minMs);
-    }
-    long newestMs = minMs;
-    long predictMs = minMs;
-    for (int number = 2; samples.next(); number++) {
-      newestMs = laterMs(samples, newestMs);
-      if (number == ChunkCut.SAMPLES_PREDICT) {
-        predictMs = newestMs;
-      }
-    }
-    MemoryChunk open = new MemoryChunk(encoding, closed, samplesBefore, minMs, bytes);
-    if (samples instanceof XorReader floats) {
-      series.resume(open, floats.toWriter(), predictMs, head.totals.rangeMs());
-    } else {
-      series.resume(open, openHistograms((HistogramReader) samples, minMs));
-    }
+    OptionalLong endMs = encoding == Encoding.XOR ? OptionalLong.empty() : plannedEndMs();
+    return new OpenChunk(encoding, bytes, endMs, closed, samples);
   }
 
-  private OpenHistograms openHistograms(HistogramReader samples, long minMs) throws IOException {
+  private OptionalLong plannedEndMs() throws IOException {
     int planned = input.uint8();
-    if (planned != ImageFormat.END_PLANNED && planned != ImageFormat.END_OF_RANGE) {
-      throw input.corrupt("0 or 1 for the flag of a planned chunk end", "" + planned);
-    }
-    boolean isPlanned = planned == ImageFormat.END_PLANNED;
-    long endMs = isPlanned ? input.int64() : ChunkCut.rangeEndMs(minMs, head.totals.rangeMs());
-    return new OpenHistograms(samples.toWriter(), minMs, endMs, isPlanned, head.totals.rangeMs());
-  }
-
-  private long laterMs(SampleCursor samples, long afterMs) throws IOException {
-    if (samples.timestampMs() <= afterMs) {
-      throw input.corrupt("samples in time order", "one at " + samples.timestampMs());
-    }
-    return samples.timestampMs();
+    return switch (planned) {
+      case ImageFormat.END_PLANNED -> OptionalLong.of(input.int64());
+      case ImageFormat.END_OF_RANGE -> OptionalLong.empty();
+      default -> throw input.corrupt("0 or 1 for the flag of a planned chunk end", "" + planned);
+    };
   }
 }

@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
@@ -41,6 +42,9 @@ public final class ChunkStore implements Closeable {
 
   /** Chunks forced together; bounds the extra memory that a long queue needs. */
   private static final int PORTION_CHUNKS = 1 << 16;
+
+  /** Fewer are verified before threads would have started. */
+  private static final int MANY_CHUNKS = 1 << 13;
 
   /**
    * A full queue would take a few hundred MiB of references. Beyond it, a chunk stays in memory and
@@ -154,9 +158,11 @@ public final class ChunkStore implements Closeable {
     }
     files.rotate();
     NamedChunks named = new NamedChunks(table, Math.toIntExact(namedCount + restoredCount));
-    for (Path file : files.endedPaths()) {
-      // In the files that a child has inherited, most chunks are its siblings'.
-      HeadChunkScan.ended(file, ref -> table.series(ref) != null, named::look);
+    try (Pipeline pipeline = new Pipeline(namedCount >= MANY_CHUNKS)) {
+      for (Map.Entry<Integer, Path> file : files.endedPaths().entrySet()) {
+        pipeline.submit(() -> named.scan(file.getKey(), file.getValue(), table));
+      }
+      pipeline.awaitAll();
     }
     if (named.foundCount != namedCount + restoredCount) {
       throw new CorruptFile(
@@ -319,7 +325,7 @@ public final class ChunkStore implements Closeable {
 
   /**
    * Verifies the chunks that an image refers to: scans every chunk file, and counts the chunks that
-   * match a reference exactly, noting them in {@link #newestMs}. Not thread-safe.
+   * match a reference exactly, noting them in {@link #newestMs}.
    */
   private final class NamedChunks {
 
@@ -349,7 +355,27 @@ public final class ChunkStore implements Closeable {
       }
     }
 
-    private void look(FlushedChunk flushed) {
+    /** Any thread; what it returns notes the chunks that were found. */
+    Pipeline.Rest scan(int number, Path file, SeriesTable table) throws IOException {
+      LongSummaryStatistics startsMs = new LongSummaryStatistics();
+      // In the files that a child has inherited, most chunks are its siblings'.
+      HeadChunkScan.ended(
+          file,
+          ref -> table.series(ref) != null,
+          flushed -> {
+            if (isNamed(flushed)) {
+              startsMs.accept(flushed.chunk().minMs());
+            }
+          });
+      return () -> {
+        if (startsMs.getCount() > 0) {
+          foundCount += startsMs.getCount();
+          newestMs.merge(number, startsMs.getMax(), Math::max);
+        }
+      };
+    }
+
+    private boolean isNamed(FlushedChunk flushed) {
       Chunk chunk = flushed.chunk();
       long digest =
           digest(
@@ -359,10 +385,7 @@ public final class ChunkStore implements Closeable {
               chunk.minMs(),
               chunk.maxMs(),
               ChunkFacts.of(chunk.data()));
-      if (Arrays.binarySearch(named, digest) >= 0) {
-        foundCount++;
-        newestMs.merge(HeadChunkPlace.file(flushed.place()), chunk.minMs(), Math::max);
-      }
+      return Arrays.binarySearch(named, digest) >= 0;
     }
 
     /** Hashes a chunk's metadata. Chunks that differ in exactly one field never collide. */

@@ -1,5 +1,7 @@
 package io.rafttsdb.storage.head;
 
+import static io.rafttsdb.storage.model.SampleBatch.NO_REF;
+
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.Settings;
@@ -46,17 +48,21 @@ public final class ImageReader {
 
   private static final int WINDOW_BYTES = 1 << 18;
 
+  private final Path file;
   private final FileScanner input;
   private final ChunkInput chunks;
   private final HeadContents head;
   private long nextRef;
+  private long lastRef = NO_REF; // of the series that the table got last, in the current list
   private long cutUpToMs;
   private final HeadDeletes.Rows headDeletes = new HeadDeletes.Rows();
   private HeadDeletes deletes = HeadDeletes.NONE;
   private final List<ImmutableInOrderHead> parts = new ArrayList<>();
   private final List<ImmutableOutOfOrderHead> outOfOrderParts = new ArrayList<>();
 
-  private ImageReader(FileScanner input, HeadContents head, @Nullable ChunkSalvage salvage) {
+  private ImageReader(
+      Path file, FileScanner input, HeadContents head, @Nullable ChunkSalvage salvage) {
+    this.file = file;
     this.input = input;
     this.chunks = new ChunkInput(input, head, salvage);
     this.head = head;
@@ -96,7 +102,7 @@ public final class ImageReader {
       }
       FileScanner input = new FileScanner(image, 0, image.sizeBytes(), WINDOW_BYTES);
       HeadContents head = new HeadContents(Head.RING_NOTES, store);
-      ImageReader reader = new ImageReader(input, head, salvage);
+      ImageReader reader = new ImageReader(file, input, head, salvage);
       input.startChecksum();
       long index = reader.readAll();
       input.checkChecksum("the image");
@@ -138,7 +144,11 @@ public final class ImageReader {
     readManifest();
     head.table.setNextRef(nextRef);
     head.immutableHeads.restore(cutUpToMs, waiting);
-    readSeries(this::readHeadSeries);
+    try (LiveSeriesLoader live = new LiveSeriesLoader(file, input.remaining(), head, this::goTo)) {
+      readRefs(ref -> live.add(readLiveSeries(ref)));
+      live.finish();
+    }
+    goTo(NO_REF);
     if (head.maxMs > maxMs) {
       throw input.corrupt("newest timestamp of the series at most " + maxMs, "a newer one");
     }
@@ -203,25 +213,30 @@ public final class ImageReader {
   }
 
   private void readSeries(SeriesBody body) throws IOException {
+    readRefs(ref -> {
+      goTo(ref);
+      body.read(ref);
+    });
+    goTo(NO_REF);
+  }
+
+  private void readRefs(SeriesBody body) throws IOException {
     long ref = 0;
     for (long step = input.uvarint(); step != 0; step = input.uvarint()) {
       if (step < 0 || step >= nextRef - ref) {
         throw input.corrupt("a ref below " + nextRef, ref + " + " + Long.toUnsignedString(step));
       }
-      if (!SeriesPage.isSame(ref, ref + step)) {
-        leavePageOf(ref);
-      }
       ref += step;
       body.read(ref);
     }
-    leavePageOf(ref);
   }
 
   /** Packs page by page, so that a child has no slots for its siblings even while it loads. */
-  private void leavePageOf(long ref) {
-    if (head.manifest.piece().isPresent()) {
-      head.table.pack(ref);
+  private void goTo(long ref) {
+    if ((ref == NO_REF || !SeriesPage.isSame(lastRef, ref)) && head.manifest.piece().isPresent()) {
+      head.table.pack(lastRef);
     }
+    lastRef = ref;
   }
 
   private void readSettings() throws IOException {
@@ -269,7 +284,7 @@ public final class ImageReader {
     head.clusterVersion = version;
   }
 
-  private void readHeadSeries(long ref) throws IOException {
+  private LiveSeriesLoader.Read readLiveSeries(long ref) throws IOException {
     if (head.settings() == null) {
       throw input.corrupt("no series without settings", "a series");
     }
@@ -277,15 +292,13 @@ public final class ImageReader {
     if (labels == null) {
       throw input.corrupt("the labels of series " + ref, "none");
     }
-    MemSeries series = chunks.series(ref, labels);
+    OpenChunk open = chunks.inOrder(ref);
     readIntervals(ref, headDeletes, chunks.takeLost(ref));
     OutOfOrder others = chunks.outOfOrder();
-    if (series.newest() == null && others.isEmpty()) {
+    if (open == null && others.isEmpty()) {
       throw input.corrupt("samples of series " + ref, "none");
     }
-    if (!head.restore(series, labels, others)) {
-      throw input.corrupt("each label set once", labels + " a second time");
-    }
+    return new LiveSeriesLoader.Read(ref, labels, open, others, input.position());
   }
 
   private void readIntervals(long ref, HeadDeletes.Rows deletes, Intervals lost)

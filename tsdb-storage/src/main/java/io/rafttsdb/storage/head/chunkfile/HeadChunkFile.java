@@ -89,6 +89,23 @@ final class HeadChunkFile {
         : readUnmapped(present, offset);
   }
 
+  /** See {@link HeadChunkFiles.HeadChunkLease#copyIfMapped}. */
+  boolean copyIfMapped(long offset, ExpectedRecord expected, byte[] to) throws IOException {
+    View present = view;
+    int size = expected.sizeBytes();
+    if (present.mapped == null
+        || offset < HeadChunkFormat.HEADER_BYTES
+        || offset + size > present.mappedBytes) {
+      return false;
+    }
+    try {
+      present.mapped.read(offset, to, 0, size);
+      return expected.isAtStartOf(to);
+    } catch (InternalError e) {
+      throw MappedFile.unreadable(path, e);
+    }
+  }
+
   /**
    * Reads by file name, which is valid only while the file grows. If the offset has been mapped
    * meanwhile, the file may have ended and its name be deleted or reused; the result or error is

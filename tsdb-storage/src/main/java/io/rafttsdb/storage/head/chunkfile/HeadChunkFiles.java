@@ -257,8 +257,11 @@ public final class HeadChunkFiles implements Closeable {
     return List.copyOf(ended.keySet());
   }
 
-  public synchronized List<Path> endedPaths() {
-    return ended.values().stream().map(HeadChunkFile::path).toList();
+  /** By number. */
+  public synchronized NavigableMap<Integer, Path> endedPaths() {
+    NavigableMap<Integer, Path> paths = new TreeMap<>();
+    ended.forEach((number, file) -> paths.put(number, file.path()));
+    return paths;
   }
 
   /** Hard-links all finished files into an empty directory; returns their numbers, ascending. */
@@ -350,6 +353,18 @@ public final class HeadChunkFiles implements Closeable {
 
     /** Reads and verifies the chunk at a place that {@link HeadChunkFiles#isForced}. */
     public FlushedChunk read(long place) throws IOException {
+      return fileOf(place).read(HeadChunkPlace.offset(place));
+    }
+
+    /**
+     * Copies the record at such a place to the start of an array. Returns false if it is not mapped
+     * yet, or not as expected; {@link #read} then tells more.
+     */
+    public boolean copyIfMapped(long place, ExpectedRecord expected, byte[] to) throws IOException {
+      return fileOf(place).copyIfMapped(HeadChunkPlace.offset(place), expected, to);
+    }
+
+    private HeadChunkFile fileOf(long place) throws IOException {
       if (ended.get()) {
         throw new UsedAfterClose("lease of Head chunks");
       }
@@ -357,7 +372,7 @@ public final class HeadChunkFiles implements Closeable {
       if (file == null) {
         throw corrupt(place, "a chunk", "no such file");
       }
-      return file.read(HeadChunkPlace.offset(place));
+      return file;
     }
 
     /** Builds the error for a place that does not hold the expected chunk. */

@@ -67,6 +67,31 @@ class HeadChunkFilesTest {
     }
   }
 
+  /** A reader that finds no match goes the slow way in silence. */
+  @ParameterizedTest
+  @ValueSource(ints = {3, 127, 128, 1024, 16_384})
+  void aMappedRecordIsCopiedIfItIsTheExpectedOne(int length) throws IOException {
+    byte[] data = new byte[length];
+    Arrays.fill(data, (byte) 7);
+    try (HeadChunkFiles files = openSound();
+        HeadChunkLease lease = files.acquire()) {
+      long place = files.append(5, new Chunk(Encoding.XOR, 10, 20, data));
+      files.rotate();
+      ExpectedRecord expected = new ExpectedRecord(5, 10, 20, Encoding.XOR, length);
+      byte[] copy = new byte[expected.sizeBytes()];
+
+      assertThat(lease.copyIfMapped(place, expected, copy)).isTrue();
+      assertThat(Arrays.copyOfRange(copy, expected.dataStart(), expected.dataStart() + length))
+          .isEqualTo(data);
+      assertThat(
+              lease.copyIfMapped(place, new ExpectedRecord(6, 10, 20, Encoding.XOR, length), copy))
+          .isFalse();
+      assertThat(
+              lease.copyIfMapped(place, new ExpectedRecord(5, 10, 21, Encoding.XOR, length), copy))
+          .isFalse();
+    }
+  }
+
   @Test
   void aChunkCanBeReadOnceItIsForced() throws IOException {
     try (HeadChunkFiles files = openSound()) {
