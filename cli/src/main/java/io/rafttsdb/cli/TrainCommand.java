@@ -8,9 +8,7 @@ import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Lookup;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
-import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
-import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.identity.StartRefused;
@@ -24,6 +22,7 @@ import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -79,7 +78,7 @@ final class TrainCommand implements Callable<Integer> {
         CompletableFuture.runAsync(Thread.currentThread()::interrupt, late);
     try (TrainingRun run = new TrainingRun(directory, InstantSource.system())) {
       run.run(out);
-    } catch (InterruptedException | ClosedByInterruptException e) {
+    } catch (InterruptedException | InterruptedIOException | ClosedByInterruptException e) {
       out.println("This machine is busy: training ends early, and keeps its results.");
     } finally {
       alarm.cancel(false);
@@ -131,7 +130,7 @@ final class TrainCommand implements Callable<Integer> {
     TrainingRun(Path directory, InstantSource clock) throws IOException {
       this.clock = clock;
       layout = new DemoLayout(directory, members(), ShardCounts.DEFAULT);
-      layout.writeConfigurations(true);
+      layout.writeConfigurations(false); // the nodes' own samples would rule out older ones
     }
 
     private static List<MemberAddress> members() throws IOException {
@@ -158,16 +157,20 @@ final class TrainCommand implements Callable<Integer> {
     void run(PrintWriter out) throws ConfigError, StartRefused, IOException, InterruptedException {
       try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(layout.urls()))) {
         startAll();
+        TrainingHistory history = new TrainingHistory(clock.millis() - (long) STEPS * STEP_MS);
+        history.write(client, LIMIT);
         long newestMs = write(client, clock.millis(), STEP_MS);
         new TrainingAgents(layout.urls(), newestMs).run(AGENTS_MAX);
         stopAll();
         deleteSnapshots();
+        layout.writeConfigurations(true);
         Files.writeString(
             layout.configuration(layout.members().getLast()),
             "raft-tsdb.query.remote-shards-only = true\n",
             StandardOpenOption.APPEND);
         startAll();
         query(layout.urls().getFirst(), newestMs, QUERY_ROUNDS);
+        history.query(layout.urls().getFirst(), PHASE_MAX);
         query(layout.urls().getLast(), newestMs, REMOTE_QUERY_ROUNDS);
         if (!split()) {
           out.println(
@@ -230,10 +233,7 @@ final class TrainCommand implements Callable<Integer> {
           for (int i = first; i < first + SERIES_A_REQUEST; i++) {
             series.add(TimeSeries.of(labels.get(i), timestampMs, i + (double) step * (i % 17)));
           }
-          WriteOutcome outcome = client.write(RemoteWriteRequest.of(series), LIMIT);
-          if (!(outcome instanceof WriteOutcome.Acknowledged)) {
-            throw new IOException("a training write failed: " + outcome);
-          }
+          TrainingHistory.store(client, series, LIMIT);
         }
       }
       return timestampMs;
