@@ -188,9 +188,10 @@ record PostingsTable(
       return;
     }
     long position = range.position;
-    for (int at = range.first; at < range.end; at += PackedStrings.PAGE_STRINGS) {
+    int pageStrings = Math.clamp(found.limit(), 1, PackedStrings.PAGE_STRINGS);
+    for (int at = range.first; at < range.end; at += pageStrings) {
       ReadInterrupted.check();
-      int count = Math.min(PackedStrings.PAGE_STRINGS, range.end - at);
+      int count = Math.min(pageStrings, range.end - at);
       long endPosition = positionOf(Math.ceilDiv(at + count, STEP));
       long bytes = VALUE_BYTES * count + VALUE_COPIES * (endPosition - position);
       budget.charge(bytes);

@@ -93,6 +93,10 @@ public class ChargedStrings {
     }
   }
 
+  public int limit() {
+    return limit;
+  }
+
   /** Adds distinct strings that are in bytewise order, with one charge if all are new. */
   public void addSorted(List<String> texts) {
     if (texts.isEmpty() || appendAll(texts)) {
