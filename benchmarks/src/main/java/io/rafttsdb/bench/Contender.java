@@ -124,16 +124,16 @@ sealed interface Contender
     }
 
     @Override
-    public List<List<String>> commands(Path data, int port) {
-      String launcher = program().path().orElseThrow().toString();
-      Path only = data.resolve("node1").resolve("node.conf");
-      if (copies == 1 && Files.exists(only)) {
-        return List.of(List.of(launcher, "server", "--config", only.toString()));
+    public List<List<String>> commands(Path data, int port) throws IOException {
+      Path launcher = program().path().orElseThrow();
+      if (copies == 1) {
+        Path node = Files.createDirectories(data).resolve("node1");
+        return List.of(LocalNodes.server(launcher, node, port, "", ""));
       }
       List<String> demo =
           new ArrayList<>(
               List.of(
-                  launcher,
+                  launcher.toString(),
                   "demo",
                   "--nodes",
                   Integer.toString(copies),

@@ -43,13 +43,16 @@ final class IngestRun {
   private final Workload workload;
   private final Action whenWarm;
   private final List<SeriesGroup> groups = new ArrayList<>();
-  private final AtomicInteger nextRequest = new AtomicInteger();
+  private final End end;
   private final AtomicInteger retries = new AtomicInteger();
   private final long[] latencies;
   private final long startMs;
   private volatile long warmNanos;
+  private int nextRequest; // guarded by this
+  private boolean hasEnded; // guarded by this
 
-  private IngestRun(Workload workload, InstantSource clock, Action whenWarm) {
+  private IngestRun(Workload workload, InstantSource clock, Action whenWarm, End end) {
+    this.end = end;
     this.workload = workload;
     this.whenWarm = whenWarm;
     this.latencies = new long[workload.requests()];
@@ -64,6 +67,19 @@ final class IngestRun {
     Result _ = write(workload, FILLING_CONNECTIONS, _ -> List.of(url), clock, () -> {});
   }
 
+  /** Tells whether to stop before a request. Asked for each in turn, by one thread at a time. */
+  interface End {
+    boolean isBefore(int request) throws IOException, InterruptedException;
+  }
+
+  /** Writes the first requests of a workload, and returns their number. */
+  static int writeUntil(Workload workload, URI url, InstantSource clock, End end)
+      throws InterruptedException {
+    IngestRun run = new IngestRun(workload, clock, () -> {}, end);
+    Result _ = run.write(FILLING_CONNECTIONS, _ -> List.of(url));
+    return run.nextRequest;
+  }
+
   /**
    * Writes with several senders, each of which sends the same data to all of its URLs.
    *
@@ -76,7 +92,10 @@ final class IngestRun {
       InstantSource clock,
       Action whenWarm)
       throws InterruptedException {
-    IngestRun run = new IngestRun(workload, clock, whenWarm);
+    return new IngestRun(workload, clock, whenWarm, _ -> false).write(senders, urlsOf);
+  }
+
+  private Result write(int senders, IntFunction<List<URI>> urlsOf) throws InterruptedException {
     long start = System.nanoTime();
     try (ExecutorService threads = Executors.newFixedThreadPool(senders)) {
       // Collect in completion order: if one connection fails, the others block on its series.
@@ -85,7 +104,7 @@ final class IngestRun {
         List<URI> urls = urlsOf.apply(c);
         var _ =
             connections.submit(() -> {
-              run.send(urls);
+              send(urls);
               return null;
             });
       }
@@ -98,16 +117,20 @@ final class IngestRun {
         }
       }
     }
-    long end = System.nanoTime();
+    long endNanos = System.nanoTime();
     return new Result(
-        (end - start) / 1e9, (end - run.warmNanos) / 1e9, run.latencies, run.retries.get());
+        (endNanos - start) / 1e9, (endNanos - warmNanos) / 1e9, latencies, retries.get());
+  }
+
+  /** The number of the next request to send; negative at the end. */
+  private synchronized int takeRequest() throws IOException, InterruptedException {
+    hasEnded = hasEnded || nextRequest == latencies.length || end.isBefore(nextRequest);
+    return hasEnded ? -1 : nextRequest++;
   }
 
   private void send(List<URI> urls) throws IOException, InterruptedException {
     try (Sender sender = new Sender(urls)) {
-      for (int i = nextRequest.getAndIncrement();
-          i < latencies.length;
-          i = nextRequest.getAndIncrement()) {
+      for (int i = takeRequest(); i >= 0; i = takeRequest()) {
         if (i == workload.warmUpRequests()) {
           warmNanos = System.nanoTime();
           whenWarm.run();

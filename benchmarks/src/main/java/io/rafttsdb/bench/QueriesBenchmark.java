@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 
 /**
  * {@code benchmarks/run queries}: queries the same data in every system over HTTP. The systems run
@@ -37,7 +38,10 @@ final class QueriesBenchmark {
   private static final long WARM_UP_NANOS = 1_000_000_000;
 
   /** Shorter queries mostly measure HTTP. */
-  private static final int LARGE_QUERY_MS = 3;
+  private static final int LARGE_QUERY_MS = 5;
+
+  /** So many answers to each query precede the early measurement, which takes as many again. */
+  private static final int EARLY_ANSWERS = 15;
 
   private final List<RunningContender> systems = new ArrayList<>();
   private final Workload workload;
@@ -76,44 +80,62 @@ final class QueriesBenchmark {
     boolean imports = load.equals("import");
     IngestOptions options = IngestOptions.of(given, "queries.json", 30);
     List<Contender> contenders = options.present();
-    Map<Workload, List<List<Figures>>> tables = new LinkedHashMap<>();
+    Map<Workload, Tables> tables = new LinkedHashMap<>();
     for (Workload workload : options.workloads()) {
       tables.put(workload, new QueriesBenchmark(workload, imports).run(contenders, options));
     }
     List<JsonObject> all = new ArrayList<>();
-    tables.forEach((workload, rows) -> {
-      printTable(workload, rows);
-      printMeans(rows);
-      rows.forEach(row -> row.forEach(figures -> all.add(figures.json(workload))));
+    tables.forEach((workload, both) -> {
+      printTable(workload.name() + ", early", both.early);
+      printMeans(both.early, both.warm);
+      printTable(workload.name(), both.warm);
+      printMeans(both.warm, both.warm);
+      both.warm.forEach(row -> row.forEach(figures -> all.add(figures.json(workload))));
     });
     System.out.println(
         "p50 / p90 ms, CPU ms; in brackets the first system's p50 divided by this one's.");
     options.writeOut("queries", all);
   }
 
-  /** Returns a row for each query, with the figures of each system. */
-  private List<List<Figures>> run(List<Contender> contenders, IngestOptions options)
+  /**
+   * Each has a row for each query, with the figures of each system.
+   *
+   * @param early of systems that have answered only a few hundred queries
+   */
+  private record Tables(List<List<Figures>> early, List<List<Figures>> warm) {}
+
+  private Tables run(List<Contender> contenders, IngestOptions options)
       throws IOException, InterruptedException {
     try {
       startAndFill(contenders, options.data());
       List<BenchQuery> queries = BenchQuery.of(workload);
+      warmUp(queries, EARLY_ANSWERS);
+      List<List<Figures>> early = measure(queries, EARLY_ANSWERS);
       for (int round = 0; round < WARM_UP_ROUNDS; round++) {
-        for (BenchQuery query : queries) {
-          try (Targets targets = new Targets(query)) {
-            targets.warmUp();
-          }
-        }
+        warmUp(queries, WARM_UP_ANSWERS);
       }
-      List<List<Figures>> rows = new ArrayList<>();
-      for (BenchQuery query : queries) {
-        try (Targets targets = new Targets(query)) {
-          rows.add(targets.measure(options.rounds()));
-        }
-      }
-      return rows;
+      return new Tables(early, measure(queries, options.rounds()));
     } finally {
       systems.forEach(RunningContender::close);
     }
+  }
+
+  private void warmUp(List<BenchQuery> queries, int answers) throws IOException {
+    for (BenchQuery query : queries) {
+      try (Targets targets = new Targets(query)) {
+        targets.warmUp(answers);
+      }
+    }
+  }
+
+  private List<List<Figures>> measure(List<BenchQuery> queries, int answers) throws IOException {
+    List<List<Figures>> rows = new ArrayList<>();
+    for (BenchQuery query : queries) {
+      try (Targets targets = new Targets(query)) {
+        rows.add(targets.measure(answers));
+      }
+    }
+    return rows;
   }
 
   private void startAndFill(List<Contender> contenders, Path data)
@@ -186,9 +208,9 @@ final class QueriesBenchmark {
       }
     }
 
-    void warmUp() throws IOException {
+    void warmUp(int answers) throws IOException {
       long end = System.nanoTime() + WARM_UP_NANOS * systems.size();
-      for (int i = 0; i < WARM_UP_ANSWERS && System.nanoTime() - end < 0; i++) {
+      for (int i = 0; i < answers && System.nanoTime() - end < 0; i++) {
         for (HttpConnection connection : connections) {
           byte[] _ = connection.get(target);
         }
@@ -245,9 +267,9 @@ final class QueriesBenchmark {
   }
 
   /** One row per query. In brackets: the first system's median divided by this system's. */
-  private static void printTable(Workload workload, List<List<Figures>> rows) {
+  private static void printTable(String title, List<List<Figures>> rows) {
     List<String> systems = rows.getFirst().stream().map(Figures::system).toList();
-    System.out.println("\n| " + workload.name() + " | " + String.join(" | ", systems) + " |");
+    System.out.println("\n| " + title + " | " + String.join(" | ", systems) + " |");
     System.out.println("|---|" + "---:|".repeat(systems.size()));
     for (List<Figures> row : rows) {
       System.out.print("| " + row.getFirst().query());
@@ -262,16 +284,17 @@ final class QueriesBenchmark {
     }
   }
 
-  /** Compares the first system with each other one, all on the same large, uncached queries. */
-  private static void printMeans(List<List<Figures>> rows) {
+  /** Compares the first system with each other one, on the uncached queries that stay large. */
+  private static void printMeans(List<List<Figures>> rows, List<List<Figures>> warm) {
     List<List<Figures>> large =
-        rows.stream()
-            .filter(row -> !row.getFirst().query.endsWith(BenchQuery.REFRESHED_SUFFIX))
-            .filter(row -> row.stream().anyMatch(cell -> cell.p50Ms > LARGE_QUERY_MS))
+        IntStream.range(0, rows.size())
+            .filter(i -> !warm.get(i).getFirst().query.endsWith(BenchQuery.REFRESHED_SUFFIX))
+            .filter(i -> warm.get(i).stream().anyMatch(cell -> cell.p50Ms > LARGE_QUERY_MS))
+            .mapToObj(rows::get)
             .toList();
     System.out.printf(
         Locale.ROOT,
-        "%nOver %d ms on some system: %s%n",
+        "%nOver %d ms on some warm system: %s%n",
         LARGE_QUERY_MS,
         large.stream().map(row -> row.getFirst().query).toList());
     for (int i = 1; !large.isEmpty() && i < large.getFirst().size(); i++) {
