@@ -15,14 +15,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Emits the columns of a selector's series in order. Once a query has done enough work, helper
- * threads compute columns ahead, in batches. Everything but floats (histograms, annotations,
+ * Emits the columns of a selector's series in order. Once a query has done or expects enough work,
+ * helper threads compute columns ahead, in batches. Everything but floats (histograms, annotations,
  * counts, limits, errors) is handled on the query's own thread in series order, so the result and
  * its annotations don't depend on which thread computed a column.
  */
 final class SeriesColumns {
 
-  /** Work after which helpers are used: a third of a millisecond or more. */
+  /** Work for which helpers are used: a third of a millisecond or more. */
   private static final long LARGE_WORK = 1 << 15;
 
   private static final int BATCH_SERIES_MAX = 1024;
@@ -37,6 +37,7 @@ final class SeriesColumns {
   private final Budget budget;
   private final QueryHelpers helpers;
   private final int steps;
+  private boolean isLarge;
   private boolean isAlone;
 
   SeriesColumns(Evaluator evaluator, int steps) {
@@ -52,9 +53,12 @@ final class SeriesColumns {
       Function<Budget, ColumnMaker> makers,
       BiConsumer<SeriesView, Made> consumer) {
     int next = 0;
+    long doneBefore = budget.done();
     while (next < series.size()) {
       // Aligned, so that a thread's run is what the storage fetches ahead for it.
       int most = Math.min(series.size() - next, BATCH_SERIES_MAX - next % BATCH_SERIES_MAX);
+      long expected = next == 0 ? 0 : (budget.done() - doneBefore) / next * (series.size() - next);
+      isLarge |= budget.done() + expected >= LARGE_WORK;
       int size = batchSize(most);
       if (size < 2) {
         SeriesView view = series.get(next++);
@@ -82,7 +86,7 @@ final class SeriesColumns {
    * series alone.
    */
   private int batchSize(int left) {
-    if (isAlone || helpers.count() == 0 || budget.done() < LARGE_WORK) {
+    if (isAlone || helpers.count() == 0 || !isLarge) {
       return 0;
     }
     int size = Math.min(left, BATCH_VALUES_MAX / steps);

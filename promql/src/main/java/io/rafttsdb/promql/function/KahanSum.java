@@ -32,12 +32,12 @@ public final class KahanSum {
 
   /** The compensation after {@code next = sum + term}. */
   public static double compensation(double sum, double term, double next, double before) {
-    if (Double.isInfinite(next)) {
-      return 0;
-    }
-    return Math.abs(sum) >= Math.abs(term)
-        ? before + ((sum - next) + term)
-        : before + ((term - next) + sum);
+    return Double.isInfinite(next) ? 0 : before + lost(sum, term, next);
+  }
+
+  /** What rounding has taken from {@code next = sum + term}, if that is finite. */
+  static double lost(double sum, double term, double next) {
+    return Math.abs(sum) >= Math.abs(term) ? (sum - next) + term : (term - next) + sum;
   }
 
   public double value() {

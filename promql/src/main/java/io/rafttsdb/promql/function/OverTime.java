@@ -16,16 +16,29 @@ public final class OverTime {
     for (int i = 0; i < window.size(); i++) {
       double term = window.value(i);
       double next = sum + term;
-      compensation = KahanSum.compensation(sum, term, next, compensation);
+      compensation += KahanSum.lost(sum, term, next);
       sum = next;
     }
-    return Double.isInfinite(sum) ? sum : sum + compensation;
+    return Double.isFinite(sum) ? sum + compensation : sum;
   }
 
   static double avg(Window window, double[] parameters) {
+    int count = window.size();
+    double sum = window.first();
+    double compensation = 0;
+    for (int i = 1; i < count; i++) {
+      double term = window.value(i);
+      double next = sum + term;
+      compensation += KahanSum.lost(sum, term, next);
+      sum = next;
+    }
     Mean mean = new Mean();
-    for (int i = 0; i < window.size(); i++) {
-      mean.add(window.value(i));
+    if (Double.isFinite(sum)) { // then it has never overflowed
+      mean.resume(count, sum, compensation);
+    } else {
+      for (int i = 0; i < count; i++) {
+        mean.add(window.value(i));
+      }
     }
     return mean.value();
   }

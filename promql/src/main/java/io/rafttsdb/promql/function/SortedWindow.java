@@ -2,7 +2,10 @@ package io.rafttsdb.promql.function;
 
 import java.util.Arrays;
 
-/** The first values of a sliding window, sorted. A small move does not sort them all again. */
+/**
+ * The first values of a sliding window, sorted; it gives them as bits. A small move does not sort
+ * them all again.
+ */
 final class SortedWindow {
 
   /** If more than one value in so many comes or goes, all are sorted again. */
@@ -16,7 +19,7 @@ final class SortedWindow {
   }
 
   /** Removes the values in [from, to), with which the window began. */
-  void remove(double[] values, int from, int to) {
+  void remove(long[] values, int from, int to) {
     if (to - from > size / CHANGE_SHARE) {
       clear();
     } else if (to > from) {
@@ -36,15 +39,14 @@ final class SortedWindow {
   }
 
   /** Adds what it lacks of the window, which is [from, to). */
-  void extend(double[] values, int from, int to) {
+  void extend(long[] values, int from, int to) {
     int count = to - from;
     if (sorted.length < count) {
       sorted = new double[Math.min(values.length, count + count / 2)];
       clear();
     }
     if (count - size > size / CHANGE_SHARE) {
-      System.arraycopy(values, from, sorted, 0, count);
-      Arrays.sort(sorted, 0, count);
+      sortInto(sorted, values, from, to);
     } else if (count > size) {
       double[] added = sortedCopy(values, from + size, to);
       int end = size;
@@ -58,10 +60,17 @@ final class SortedWindow {
     size = count;
   }
 
-  private static double[] sortedCopy(double[] values, int from, int to) {
-    double[] copy = Arrays.copyOfRange(values, from, to);
-    Arrays.sort(copy);
+  private static double[] sortedCopy(long[] values, int from, int to) {
+    double[] copy = new double[to - from];
+    sortInto(copy, values, from, to);
     return copy;
+  }
+
+  private static void sortInto(double[] target, long[] values, int from, int to) {
+    for (int i = from; i < to; i++) {
+      target[i - from] = Double.longBitsToDouble(values[i]);
+    }
+    Arrays.sort(target, 0, to - from);
   }
 
   private static int firstNotBelow(double[] sorted, int from, int to, double value) {

@@ -40,7 +40,7 @@ public final class Window {
 
   // The window is [from, to); samples read ahead are in [to, loaded).
   private long[] timesMs;
-  private double[] values;
+  private long[] values; // as bits, so that a cursor can put them here
   private int from;
   private int to;
   private int loaded;
@@ -79,15 +79,15 @@ public final class Window {
 
   /** A window that stops reading once its samples take about {@code bytesMax}. */
   public Window(Costs costs, long bytesMax) {
-    this.run = new FloatRun(RUN_MAX);
+    this.run = new FloatRun(0);
     this.costs = costs;
     this.bytesMax = bytesMax;
     timesMs = new long[CAPACITY_FIRST];
-    values = new double[CAPACITY_FIRST];
+    values = new long[CAPACITY_FIRST];
   }
 
   /** A window of the same range that does not slide. */
-  private Window(Window source, long[] timesMs, double[] values) {
+  private Window(Window source, long[] timesMs, long[] values) {
     run = source.run;
     costs = source.costs;
     bytesMax = source.bytesMax;
@@ -209,11 +209,11 @@ public final class Window {
 
   private void load() {
     if (cursor.kind() == SampleKind.FLOAT) {
-      run.clear();
+      makeRoom(RUN_MAX);
+      run.moveTo(timesMs, values, loaded, loaded + RUN_MAX);
       pending = cursor.addTo(run, Math.max(endMs, aheadMs));
-      costs.work(run.count());
-      makeRoom(run.count());
-      appendRun();
+      costs.work(run.count() - loaded);
+      keepUpTo(run.count());
     } else {
       makeRoom(1);
       appendHistogram();
@@ -222,32 +222,27 @@ public final class Window {
     ended = !pending;
   }
 
-  /** Copies the run in bulk, and checks single samples only if some are not finite. */
-  private void appendRun() {
-    long[] bits = run.valueBits();
-    double[] target = values;
-    int count = run.count();
-    int start = loaded;
+  /** Takes the floats that the cursor has added, one by one only if some are not finite. */
+  private void keepUpTo(int end) {
+    long[] bits = values;
     long overflow = 0; // only an all-ones exponent carries into the sign bit
-    for (int i = 0; i < count; i++) {
-      target[start + i] = Double.longBitsToDouble(bits[i]);
+    for (int i = loaded; i < end; i++) {
       overflow |= (bits[i] & Long.MAX_VALUE) + EXPONENT_ONE;
     }
     if (overflow >= 0) {
-      System.arraycopy(run.timesMs(), 0, timesMs, start, count);
-      loaded += count;
+      loaded = end;
       return;
     }
-    for (int i = 0; i < count; i++) {
+    for (int i = loaded; i < end; i++) {
       if (bits[i] != Samples.STALE) {
-        append(run.timestampMs(i), HistogramTable.clean(bits[i]));
+        append(timesMs[i], HistogramTable.clean(bits[i]));
       }
     }
   }
 
   private void append(long timeMs, double value) {
     timesMs[loaded] = timeMs;
-    values[loaded] = value;
+    values[loaded] = Double.doubleToRawLongBits(value);
     loaded++;
   }
 
@@ -307,7 +302,7 @@ public final class Window {
     boolean grows = capacity > values.length;
     chargeArrays(capacity, histograms != null);
     long[] movedTimes = grows ? new long[capacity] : timesMs;
-    double[] movedValues = grows ? new double[capacity] : values;
+    long[] movedValues = grows ? new long[capacity] : values;
     System.arraycopy(timesMs, from, movedTimes, 0, size);
     System.arraycopy(values, from, movedValues, 0, size);
     timesMs = movedTimes;
@@ -365,7 +360,7 @@ public final class Window {
 
   /** A copy without the histograms. */
   Window floats() {
-    Window copy = new Window(this, new long[size()], new double[size()]);
+    Window copy = new Window(this, new long[size()], new long[size()]);
     for (int i = 0; i < size(); i++) {
       if (histogram(i) == null) {
         copy.append(timeMs(i), value(i));
@@ -389,7 +384,7 @@ public final class Window {
 
   /** A window of another range that holds just these samples. */
   Window holding(List<Sample> samples, long startMs, long endMs) {
-    Window other = new Window(this, new long[samples.size()], new double[samples.size()]);
+    Window other = new Window(this, new long[samples.size()], new long[samples.size()]);
     other.startMs = startMs;
     other.endMs = endMs;
     for (Sample sample : samples) {
@@ -411,7 +406,7 @@ public final class Window {
   }
 
   public double value(int sample) {
-    return values[from + sample];
+    return Double.longBitsToDouble(values[from + sample]);
   }
 
   public long timeMs(int sample) {
@@ -419,11 +414,11 @@ public final class Window {
   }
 
   public double first() {
-    return values[from];
+    return Double.longBitsToDouble(values[from]);
   }
 
   public double last() {
-    return values[to - 1];
+    return Double.longBitsToDouble(values[to - 1]);
   }
 
   public long firstMs() {
@@ -452,7 +447,7 @@ public final class Window {
 
   private int nextDrop(int start) {
     for (int next = start; next < to; next++) {
-      if (values[next] < values[next - 1]) {
+      if (Double.longBitsToDouble(values[next]) < Double.longBitsToDouble(values[next - 1])) {
         return next;
       }
     }

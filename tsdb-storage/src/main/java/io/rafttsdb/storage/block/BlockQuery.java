@@ -4,6 +4,7 @@ import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.chunk.Chunk;
+import io.rafttsdb.storage.chunk.ChunkBuffer;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.file.MappedFile;
 import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
@@ -14,6 +15,7 @@ import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -171,6 +173,15 @@ final class BlockQuery {
     public Chunk load() throws IOException {
       try {
         return segments.find(meta).chunk();
+      } catch (InternalError e) {
+        throw MappedFile.unreadable(directory, e);
+      }
+    }
+
+    @Override
+    public SampleCursor samples(ChunkBuffer buffer) throws IOException {
+      try {
+        return segments.samples(meta, buffer);
       } catch (InternalError e) {
         throw MappedFile.unreadable(directory, e);
       }

@@ -3,21 +3,24 @@ package io.rafttsdb.storage.block;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.chunk.Chunk;
+import io.rafttsdb.storage.chunk.ChunkBuffer;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.chunk.DenseChunk;
 import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.chunk.Xor2Reader;
+import io.rafttsdb.storage.chunk.XorReader;
+import io.rafttsdb.storage.chunk.XorWriter;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileBytes;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
+import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Uvarint;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 
 /** Reads chunks from a block's segment files. Thread-safe while the files are open. */
@@ -100,8 +103,9 @@ final class SegmentReader {
    */
   record Found(Chunk chunk, long start, long end) {}
 
-  /** A record whose checksum is right, at [start, end) of a file. */
-  private record Stored(Path file, long start, long end, int code, ByteBuffer body) {
+  /** A record whose checksum is right, at [start, end) of a file. Its body wraps the array. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Stored(Path file, long start, long end, int code, byte[] array, ByteBuffer body) {
 
     CorruptFile corrupt(String expected, String found) {
       return new CorruptFile(file, start, expected, found);
@@ -109,7 +113,23 @@ final class SegmentReader {
   }
 
   Found find(ChunkMeta meta) throws IOException {
-    Stored stored = read(segments, meta.ref(), AHEAD_BYTES, meta);
+    return found(read(segments, meta.ref(), AHEAD_BYTES, meta, new ChunkBuffer()), meta);
+  }
+
+  /** The samples of the chunk that {@link #find} returns. XOR chunks stay in the buffer. */
+  SampleCursor samples(ChunkMeta meta, ChunkBuffer buffer) throws IOException {
+    Stored stored = read(segments, meta.ref(), AHEAD_BYTES, meta, buffer);
+    int start = stored.body.position();
+    if (stored.code == Encoding.XOR.code()
+        && Encoding.XOR.isAllowedIn(encoding)
+        && stored.body.remaining() >= XorWriter.HEADER_BYTES
+        && XorReader.countOf(stored.array, start) > 0) {
+      return ChunkBuffer.xorSamples(stored.array, start, stored.body.limit());
+    }
+    return found(stored, meta).chunk.samples();
+  }
+
+  private Found found(Stored stored, ChunkMeta meta) throws IOException {
     Found found;
     try {
       found = stored.code == Encoding.DENSE.code() ? dense(stored, meta) : plain(stored, meta);
@@ -137,7 +157,7 @@ final class SegmentReader {
 
   private Found dense(Stored floats, ChunkMeta meta) throws IOException {
     long reference = Uvarint.take(floats.body);
-    Stored times = read(unbuffered, reference, TIMES_AHEAD_BYTES, meta);
+    Stored times = read(unbuffered, reference, TIMES_AHEAD_BYTES, meta, new ChunkBuffer());
     long bytesBetween = meta.ref() - reference - (times.end - times.start);
     if (times.code != TIMES || bytesBetween < 0) {
       throw floats.corrupt("a reference to an earlier times record", "reference " + reference);
@@ -147,7 +167,11 @@ final class SegmentReader {
   }
 
   private Stored read(
-      List<? extends ReadableFile> files, long reference, int aheadBytes, ChunkMeta meta)
+      List<? extends ReadableFile> files,
+      long reference,
+      int aheadBytes,
+      ChunkMeta meta,
+      ChunkBuffer buffer)
       throws IOException {
     long number = reference >>> 32;
     long offset = reference & 0xffffffffL;
@@ -166,8 +190,10 @@ final class SegmentReader {
           "the chunk from " + meta.minMs(),
           "a file of " + file.sizeBytes() + " bytes");
     }
-    byte[] bytes = file.read(offset, (int) Math.min(aheadBytes, file.sizeBytes() - offset));
-    FileBytes in = new FileBytes(file.path(), offset, bytes, 0, bytes.length);
+    int had = (int) Math.min(aheadBytes, file.sizeBytes() - offset);
+    byte[] bytes = buffer.array(had);
+    file.read(offset, bytes, 0, had);
+    FileBytes in = new FileBytes(file.path(), offset, bytes, 0, had);
     int length = in.uvarint(CHUNK_BYTES_MAX, "a chunk");
     int start = in.position();
     int code = in.uint8();
@@ -175,14 +201,17 @@ final class SegmentReader {
       throw in.corrupt("a dense record", "a record of " + length + " bytes");
     }
     int size = start + 1 + length + Integer.BYTES;
-    if (size > bytes.length) {
+    if (size > had) {
       file.checkRange(offset, size);
-      int had = bytes.length;
-      bytes = Arrays.copyOf(bytes, size);
+      byte[] first = bytes;
+      bytes = buffer.array(size);
+      if (bytes.length > first.length) { // another array
+        System.arraycopy(first, 0, bytes, 0, had);
+      }
       file.read(offset + had, bytes, had, size - had);
     }
     FileBytes.checkChecksum(file.path(), offset + start, bytes, start, 1 + length, "a chunk");
     return new Stored(
-        file.path(), offset, offset + size, code, ByteBuffer.wrap(bytes, start + 1, length));
+        file.path(), offset, offset + size, code, bytes, ByteBuffer.wrap(bytes, start + 1, length));
   }
 }

@@ -15,11 +15,19 @@ class BitReader {
 
   final byte[] bytes;
 
-  /** Bits read so far, header included. */
+  /** Where the chunk ends in the array, at the latest. */
+  final int endBytes;
+
+  /** Bits read so far, and all before them in the array. */
   int bit;
 
   BitReader(byte[] bytes, int headerBytes) {
+    this(bytes, headerBytes, bytes.length);
+  }
+
+  BitReader(byte[] bytes, int headerBytes, int endBytes) {
     this.bytes = bytes;
+    this.endBytes = endBytes;
     this.bit = headerBytes * Byte.SIZE;
   }
 
@@ -28,7 +36,7 @@ class BitReader {
   }
 
   final long remaining() {
-    return (long) bytes.length * Byte.SIZE - bit;
+    return (long) endBytes * Byte.SIZE - bit;
   }
 
   /** The next bits, 1 to 64, as the lower bits of a long. */
@@ -44,13 +52,18 @@ class BitReader {
   final long takeUvarint() {
     long value = 0;
     for (int shift = 0; shift < 64; shift += 7) {
-      long b = take(8);
+      long b = (bit & 7) == 0 && bit >>> 3 < endBytes ? takeWholeByte() : take(8);
       value |= (b & 0x7f) << shift;
       if (b < 0x80) {
         return value;
       }
     }
     throw corrupt("a varint longer than 10 bytes");
+  }
+
+  private int takeWholeByte() {
+    bit += Byte.SIZE;
+    return bytes[(bit >>> 3) - 1] & 0xff;
   }
 
   CorruptChunk corrupt(String found) {

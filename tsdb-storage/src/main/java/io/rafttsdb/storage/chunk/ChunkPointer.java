@@ -16,4 +16,9 @@ public interface ChunkPointer {
   default SampleCursor samples() throws IOException {
     return load().samples();
   }
+
+  /** Like {@link #samples()}, but the cursor may be valid only until the buffer is used again. */
+  default SampleCursor samples(ChunkBuffer buffer) throws IOException {
+    return samples();
+  }
 }

@@ -13,6 +13,10 @@ import java.util.Arrays;
  */
 public final class XorReader extends BitReader implements SequentialCursor {
 
+  /** The fast path may read this far beyond a chunk, before it finds that it has ended. */
+  static final int PADDING_BYTES = XorWriter.SAMPLE_BYTES_MAX + Long.BYTES;
+
+  private static final byte[] NOT_PADDED = {};
   private static final int JITTER_BITS = 14;
   private static final int[] DOD_BITS = {0, JITTER_BITS, 17, 20, 64};
 
@@ -20,7 +24,8 @@ public final class XorReader extends BitReader implements SequentialCursor {
   private static final long[] SKIPPED = {};
 
   private final int count;
-  private byte[] padded = {}; // padded copy, made on the first bulk read
+  private final int startBit; // of the chunk in the array
+  private byte[] padded; // the array itself, or a copy that is made on the first bulk read
   private int read;
   private boolean ended;
   private long timestampMs;
@@ -33,10 +38,26 @@ public final class XorReader extends BitReader implements SequentialCursor {
   public XorReader(byte[] bytes, int count) {
     super(bytes, XorWriter.HEADER_BYTES);
     this.count = count;
+    this.startBit = 0;
+    this.padded = NOT_PADDED;
+  }
+
+  /**
+   * Reads the chunk at [start, end) of an array with {@link #PADDING_BYTES} of any bytes after it.
+   */
+  XorReader(byte[] bytes, int start, int end) {
+    super(bytes, start + XorWriter.HEADER_BYTES, end);
+    this.count = countOf(bytes, start);
+    this.startBit = start * Byte.SIZE;
+    this.padded = bytes;
   }
 
   public static int countOf(byte[] chunk) {
-    return (chunk[0] & 0xff) << 8 | (chunk[1] & 0xff);
+    return countOf(chunk, 0);
+  }
+
+  public static int countOf(byte[] bytes, int start) {
+    return (bytes[start] & 0xff) << 8 | (bytes[start + 1] & 0xff);
   }
 
   @Override
@@ -93,10 +114,10 @@ public final class XorReader extends BitReader implements SequentialCursor {
       return first;
     }
     if (padded.length == 0) {
-      padded = Arrays.copyOf(bytes, bytes.length + XorWriter.SAMPLE_BYTES_MAX + Long.BYTES);
+      padded = Arrays.copyOf(bytes, bytes.length + PADDING_BYTES);
     }
     byte[] chunk = padded;
-    int endBit = bytes.length * Byte.SIZE;
+    int endBit = endBytes * Byte.SIZE;
     int at = bit;
     long time = timestampMs;
     long value = valueBits;
@@ -237,6 +258,13 @@ public final class XorReader extends BitReader implements SequentialCursor {
   @Override
   CorruptChunk corrupt(String found) {
     return new CorruptChunk(
-        "expected sample " + (read + 1) + " of " + count + " at bit " + bit + ", found " + found);
+        "expected sample "
+            + (read + 1)
+            + " of "
+            + count
+            + " at bit "
+            + (bit - startBit)
+            + ", found "
+            + found);
   }
 }

@@ -98,15 +98,21 @@ public final class FileBytes {
   }
 
   public long uvarint() throws CorruptFile {
+    int last = at + Math.min(end - at, Uvarint.BYTES_MAX);
     long value = 0;
-    for (int shift = 0; shift < Uvarint.BYTES_MAX * 7; shift += 7) {
-      int b = uint8();
-      value |= (long) (b & 0x7f) << shift;
-      if (b < 0x80) {
+    for (int i = at, shift = 0; i < last; i++, shift += 7) {
+      byte b = bytes[i];
+      value |= (b & 0x7fL) << shift;
+      if (b >= 0) {
+        at = i + 1;
         return value;
       }
     }
-    throw corrupt("a 64-bit varint", "a longer one");
+    boolean isTooLong = last - at == Uvarint.BYTES_MAX;
+    at = last;
+    throw isTooLong
+        ? corrupt("a 64-bit varint", "a longer one")
+        : corrupt("the rest of a varint", "no more bytes");
   }
 
   public int uvarint(int max, String what) throws CorruptFile {

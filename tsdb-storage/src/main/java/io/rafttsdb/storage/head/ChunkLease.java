@@ -1,8 +1,12 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.chunk.ChunkBuffer;
+import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
+import io.rafttsdb.storage.head.chunkfile.ExpectedRecord;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedChunk;
+import io.rafttsdb.storage.model.SampleCursor;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +32,26 @@ public final class ChunkLease implements AutoCloseable {
       case MemoryChunk inMemory -> inMemory.bytes();
       case DiskChunk onDisk -> read(ref, onDisk);
     };
+  }
+
+  /**
+   * Reads an XOR chunk with one copy, and makes the checks of {@link #bytes}. Returns null for any
+   * other chunk, or where {@link #bytes} would have to make a system call or to report damage.
+   */
+  @Nullable SampleCursor xorSamples(long ref, DiskChunk chunk, ChunkBuffer buffer)
+      throws IOException {
+    if (files == null || chunk.encoding() != Encoding.XOR) {
+      return null;
+    }
+    ExpectedRecord expected =
+        new ExpectedRecord(
+            ref, chunk.minMs, chunk.closedMaxMs(), Encoding.XOR, chunk.lengthBytes());
+    byte[] bytes = buffer.array(expected.sizeBytes());
+    int start = expected.dataStart();
+    return files.copyIfMapped(chunk.place, expected, bytes)
+            && ChunkFacts.of(bytes, start, chunk.lengthBytes()).equals(chunk.facts())
+        ? ChunkBuffer.xorSamples(bytes, start, start + chunk.lengthBytes())
+        : null;
   }
 
   private byte[] read(long ref, DiskChunk chunk) throws IOException {

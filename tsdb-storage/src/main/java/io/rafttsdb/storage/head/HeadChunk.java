@@ -71,9 +71,13 @@ abstract sealed class HeadChunk permits MemoryChunk, DiskChunk {
   record ChunkFacts(int sampleCount, int lengthBytes, int checksum) {
 
     static ChunkFacts of(byte[] bytes) {
+      return of(bytes, 0, bytes.length);
+    }
+
+    static ChunkFacts of(byte[] bytes, int start, int length) {
       CRC32C crc = new CRC32C();
-      crc.update(bytes);
-      return new ChunkFacts(XorReader.countOf(bytes), bytes.length, (int) crc.getValue());
+      crc.update(bytes, start, length);
+      return new ChunkFacts(XorReader.countOf(bytes, start), length, (int) crc.getValue());
     }
   }
 }

@@ -6,6 +6,7 @@ import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.merge.MergedSeries;
 import io.rafttsdb.storage.block.merge.MergedSeries.PartChunks;
 import io.rafttsdb.storage.chunk.Chunk;
+import io.rafttsdb.storage.chunk.ChunkBuffer;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.index.LabelBytes;
@@ -190,6 +191,15 @@ public final class HeadSeriesView implements SeriesView {
     @Override
     public SampleCursor samples() throws IOException {
       return chunk.encoding().samples(lease.bytes(ref, chunk), count);
+    }
+
+    @Override
+    public SampleCursor samples(ChunkBuffer buffer) throws IOException {
+      SampleCursor inBuffer =
+          chunk instanceof DiskChunk onDisk && onDisk.sampleCount() == count
+              ? lease.xorSamples(ref, onDisk, buffer)
+              : null;
+      return inBuffer == null ? samples() : inBuffer;
     }
 
     @Override

@@ -68,13 +68,23 @@ public interface SampleCursor {
    */
   public static final class FloatRun {
 
-    private final long[] timesMs;
-    private final long[] valueBits;
+    private long[] timesMs;
+    private long[] valueBits;
     private int count;
+    private int capacity;
 
     public FloatRun(int capacity) {
       timesMs = new long[capacity];
       valueBits = new long[capacity];
+      this.capacity = capacity;
+    }
+
+    /** From now on it is these arrays up to {@code to}, with the samples before {@code from}. */
+    public void moveTo(long[] otherTimesMs, long[] otherValueBits, int from, int to) {
+      timesMs = otherTimesMs;
+      valueBits = otherValueBits;
+      count = from;
+      capacity = to;
     }
 
     public void clear() {
@@ -86,11 +96,11 @@ public interface SampleCursor {
     }
 
     public boolean isFull() {
-      return count == timesMs.length;
+      return count == capacity;
     }
 
     public int room() {
-      return timesMs.length - count;
+      return capacity - count;
     }
 
     public void add(long timestampMs, long bits) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.block.merge.Sample;
+import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.testing.SeededTest;
@@ -130,6 +131,42 @@ class XorChunkTest {
     } catch (CorruptChunk e) {
       assertThat(e).hasMessageContaining("sample " + (read + 1) + " of " + count);
     }
+  }
+
+  /** The chunks are cut short at random, and what follows them in the buffer is never read. */
+  @SeededTest(72)
+  void aBufferGivesWhatTheChunkAloneGives(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    ChunkBuffer buffer = new ChunkBuffer();
+    for (int round = 0; round < 5; round++) {
+      XorWriter writer = new XorWriter();
+      for (int i = random.nextInt(1, 700); i > 0; i--) {
+        writer.append(
+            writer.count() * 1000L + random.nextInt(2), random.nextLong() >>> random.nextInt(64));
+      }
+      byte[] whole = writer.toBytes();
+      byte[] chunk =
+          Arrays.copyOf(
+              whole, random.nextBoolean() ? whole.length : random.nextInt(2, whole.length));
+      int start = random.nextInt(30);
+      byte[] array = buffer.array(start + chunk.length);
+      Arrays.fill(array, (byte) (random.nextBoolean() ? 0xff : 0));
+      System.arraycopy(chunk, 0, array, start, chunk.length);
+
+      assertThat(outcome(ChunkBuffer.xorSamples(array, start, start + chunk.length)))
+          .isEqualTo(outcome(new XorReader(chunk, writer.count())));
+    }
+  }
+
+  private static List<Object> outcome(SampleCursor samples) {
+    FloatRun run = new FloatRun(1000);
+    String end =
+        end(() -> assertThat(samples.next() && samples.addTo(run, Long.MAX_VALUE)).isFalse());
+    return List.of(
+        end,
+        run.count(),
+        Arrays.toString(Arrays.copyOf(run.timesMs(), run.count())),
+        Arrays.toString(Arrays.copyOf(run.valueBits(), run.count())));
   }
 
   @SeededTest(72)

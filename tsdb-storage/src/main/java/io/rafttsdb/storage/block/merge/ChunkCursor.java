@@ -4,6 +4,7 @@ import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.block.merge.MergedSeries.PartChunks;
 import io.rafttsdb.storage.block.merge.MergedSeries.PartChunks.ReadFailure;
+import io.rafttsdb.storage.chunk.ChunkBuffer;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
@@ -33,6 +34,7 @@ public final class ChunkCursor implements SampleCursor {
   private final List<Interval> deleted;
   private final long maxMs;
   private final ReadFailure failure;
+  private final ChunkBuffer buffer = new ChunkBuffer();
 
   /** Samples before this time are skipped. */
   private long fromMs;
@@ -152,7 +154,7 @@ public final class ChunkCursor implements SampleCursor {
         continue;
       }
       try {
-        return chunk.samples();
+        return chunk.samples(buffer);
       } catch (IOException e) {
         throw failure.of(e);
       }
