@@ -5,7 +5,6 @@ import static io.rafttsdb.node.shard.Placement.HOME_SHARD;
 
 import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeapPlan;
-import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.http.HttpReply;
@@ -15,6 +14,7 @@ import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.RequestSplitter.Destinations;
 import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
+import io.rafttsdb.node.ingest.ShardDelivery.Write;
 import io.rafttsdb.node.ingest.WriteBudget.Exceeded;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
@@ -22,24 +22,18 @@ import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.relabel.EarlierReadingWarning;
 import io.rafttsdb.node.relabel.RelabelRules;
-import io.rafttsdb.node.shard.LeaderChanged;
 import io.rafttsdb.node.shard.LeaderHints;
 import io.rafttsdb.node.shard.LeaderSearch;
-import io.rafttsdb.node.shard.LeaderWait;
-import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
-import io.rafttsdb.raft.ReplicaFailure.NotLeader;
-import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.RequestBudget;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -62,8 +56,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes remote write 1.0 requests to their shards: to the log if this node leads the shard,
- * otherwise to the leader's HTTP port.
+ * Relabels remote write 1.0 requests, splits them by shard, and gives each part to the {@link
+ * ShardDelivery}.
  *
  * <p>Other protocols are transcoded to 1.0 first. It is the only form that is split by shard,
  * forwarded, cut into entries, and decoded again if a series was removed meanwhile. Filling batches
@@ -83,15 +77,12 @@ public final class ShardWriter {
       "a change of receive_relabel_configs or tenant_label has not reached every node yet";
 
   private final ShardTable table;
-  private final HeadGauge head;
-  private final Supplier<Optional<Refusal>> refusal;
   private final LeaderForwarder forwarder;
   private final Instruments instruments;
   private final WriteMemory memory;
   private final BlockingQueue<RequestDecoder> decoders;
-  private final LogAppender appender;
   private final OptionalMetadata optionalMetadata;
-  private final LeaderWait leaderWait = new LeaderWait();
+  private final ShardDelivery delivery;
 
   private static final int REWRITERS_MAX = 2 * TenantSettings.COUNT_MAX;
 
@@ -121,8 +112,6 @@ public final class ShardWriter {
       HaActivity activity,
       int decodersMax) {
     this.table = table;
-    this.head = head;
-    this.refusal = refusal;
     this.forwarder =
         new LeaderForwarder(peers, instruments, () -> TenantSettings.in(table.settings()).label());
     this.instruments = instruments;
@@ -134,32 +123,15 @@ public final class ShardWriter {
       decoders.add(new RequestDecoder(cache, haFilter));
     }
     this.memory = new WriteMemory(HeapPlan.ofThisProcess(head.ownLimitBytes()));
-    this.appender = new LogAppender(table, clock, head, memory, decoders);
-  }
-
-  /**
-   * A write to one shard.
-   *
-   * @param rules the relabeling rules that this node has applied to it
-   * @param isForwarded whether another node forwarded it here; it is then not forwarded again
-   * @param budget is charged for compressing the body; not needed if that is compressed already
-   */
-  private record Write(
-      int shard,
-      RequestBody body,
-      long deadlineNanos,
-      String rules,
-      boolean isForwarded,
-      RequestBudget budget) {
-
-    static Write of(
-        RequestBody body, int shard, String rules, RequestBudget budget, long deadlineNanos) {
-      return new Write(shard, body, deadlineNanos, rules, false, budget);
-    }
-
-    Write until(long otherDeadlineNanos) {
-      return new Write(shard, body, otherDeadlineNanos, rules, isForwarded, budget);
-    }
+    this.delivery =
+        new ShardDelivery(
+            table,
+            body -> refusal.get().or(() -> head.refusal(body.isRestricted())),
+            new LogAppender(table, clock, head, memory, decoders),
+            forwarder,
+            memory,
+            instruments,
+            this::labelAndWrite);
   }
 
   WriteMemory memory() {
@@ -205,7 +177,7 @@ public final class ShardWriter {
   }
 
   String notReady() {
-    return "this node is not ready: " + table.notReadyReason();
+    return delivery.notReady();
   }
 
   /**
@@ -243,7 +215,7 @@ public final class ShardWriter {
     }
     LabelRewriter labels = rewriter(shards, user);
     if (shards.routes().isHomeOnly() && labels == null) {
-      return appendOrForward(
+      return delivery.deliver(
           new Write(HOME_SHARD, block, deadlineNanos, "", false, RequestBudget.UNLIMITED));
     }
     AtomicInteger splits = new AtomicInteger();
@@ -290,24 +262,7 @@ public final class ShardWriter {
         .handle((reply, failure) ->
             failure == null && reply.status() == 204
                 ? new Relay.Answered(answer.apply(sent.relayed(reply)))
-                : new Relay.Unfinished(_ -> answer.apply(finish(sent, write))));
-  }
-
-  private WriteReply finish(LeaderForwarder.Forwarded sent, Write write)
-      throws InterruptedException {
-    try {
-      WriteReply reply = sent.await();
-      return reply != null ? reply : searchOn(write, sent.search());
-    } catch (IOException e) {
-      return repeat(write, sent.search(), e);
-    }
-  }
-
-  /** Writes are idempotent. A node that stops may close a connection under a new request. */
-  private WriteReply repeat(Write write, LeaderSearch search, IOException failure)
-      throws InterruptedException {
-    return (failure instanceof LeaderChanged ? appendOrForward(write) : searchOn(write, search))
-        .retried();
+                : new Relay.Unfinished(_ -> answer.apply(delivery.finish(sent, write))));
   }
 
   /** {@code rulesChecksum} is as {@link LeaderForwarder#RULES_HEADER} has it. */
@@ -327,7 +282,7 @@ public final class ShardWriter {
                 KnownSettings.rules(shards), TenantSettings.in(shards.settings()).label()))) {
       return WriteReply.unavailable(RULES_CHANGED);
     }
-    return appendOrForward(
+    return delivery.deliver(
         new Write(shard, block, deadlineNanos, "", true, RequestBudget.UNLIMITED));
   }
 
@@ -341,7 +296,7 @@ public final class ShardWriter {
     }
     LabelRewriter labels = rewriter(shards, user);
     if (shards.routes().isHomeOnly() && labels == null) {
-      return appendOrForward(Write.of(message, HOME_SHARD, "", budget, deadlineNanos));
+      return delivery.deliver(Write.of(message, HOME_SHARD, "", budget, deadlineNanos));
     }
     return relabelAndSplit(message, shards, labels, budget, () -> {}, deadlineNanos);
   }
@@ -499,12 +454,12 @@ public final class ShardWriter {
           Write.of(whole.derived(each.message()), each.shard(), rules, budget, deadlineNanos);
       LeaderForwarder.Forwarded sent = bundled.byShard().get(each.shard());
       if (sent != null) {
-        writes.add(new Sent(sent.call(), () -> finish(sent, write)));
+        writes.add(new Sent(sent.call(), () -> delivery.finish(sent, write)));
       } else if (each.shard() == HOME_SHARD && isHomeOptional) {
         writes.add(() ->
-            optionalMetadata.write(deadlineNanos, nanos -> appendOrForward(write.until(nanos))));
+            optionalMetadata.write(deadlineNanos, nanos -> delivery.deliver(write.until(nanos))));
       } else {
-        writes.add(() -> appendOrForward(write));
+        writes.add(() -> delivery.deliver(write));
       }
     }
     List<WriteReply> replies = concurrently(writes);
@@ -573,132 +528,19 @@ public final class ShardWriter {
     }
   }
 
-  private WriteReply appendOrForward(Write write) throws InterruptedException {
-    ShardMap shards = table.current();
-    if (shards.isEmpty()) {
-      return WriteReply.unavailable(notReady());
-    }
-    ShardReplica replica = shards.replica(write.shard).orElse(null);
-    // A write that this node forwards waits only once it has found no leader.
-    if (replica != null && (write.isForwarded || replica.membership().isTransferring())) {
-      boolean _ = leaderWait.awaitSuccessor(replica, write.deadlineNanos);
-    }
-    if (replica == null || !replica.isLeader()) {
-      return write.isForwarded
-          ? WriteReply.of(ShardLeaders.misdirected(shards, write.shard))
-          : forward(write, new LeaderSearch(shards, write.shard));
-    }
-    if (write.body.owner().lacksLabel()) {
-      return labelAndWrite(write, TenantSettings.in(shards.settings()));
-    }
-    Optional<Refusal> refused = refusal.get().or(() -> head.refusal(write.body.isRestricted()));
-    if (refused.isPresent()) {
-      return WriteReply.unavailable(refused.get().reason());
-    }
-    LeaderWait.awaitReady(replica, write.deadlineNanos);
-    if (write.body.owner().isOutdatedBy(replica.storage().settings())) {
-      return WriteReply.unavailable(TenantCheck.JUST_SET);
-    }
-    try {
-      WriteReply reply = appender.store(replica, write.body, write.deadlineNanos);
-      reply.refusals().attachments().count(instruments);
-      // At least the index of the write's own entry, which was applied here.
-      long index = replica.storage().publishedIndex();
-      ReadToken token = new ReadToken(replica.clusterId(), replica.shard(), index);
-      return reply.withHeader(ReadToken.HEADER, token.toString());
-    } catch (BadRequest e) {
-      return WriteReply.of(e);
-    } catch (Exceeded e) {
-      memory.countRefusal();
-      return e.reply();
-    } catch (TooLarge e) {
-      return WriteReply.refused(413, String.valueOf(e.getMessage()));
-    } catch (ReplicaFailure | TimeoutException e) {
-      return afterFailure(write, shards, replica, e);
-    }
-  }
-
   /**
    * For a tenant's request that a follower has passed on undecoded, which saves compressing it
    * again.
    */
   private WriteReply labelAndWrite(Write write, TenantSettings tenants)
       throws InterruptedException {
-    String tenant = write.body.owner().restriction();
+    String tenant = write.body().owner().restriction();
     if (!tenants.isOn() || tenant == null || !TenantSettings.isName(tenant)) {
       return WriteReply.unavailable(RULES_CHANGED);
     }
     return writeRequest(
-        write.body.lackingLabel(false),
+        write.body().lackingLabel(false),
         new UserLabel(tenants.label(), tenant, true),
-        write.deadlineNanos);
-  }
-
-  /** Passes a write on if it has failed because this node stopped leading. */
-  private WriteReply afterFailure(
-      Write write, ShardMap shards, ShardReplica replica, Exception failure)
-      throws InterruptedException {
-    if (leaderWait.awaitSuccessor(replica, write.deadlineNanos) && replica.isLeader()) {
-      return appendOrForward(write).retried(); // the transfer has failed
-    }
-    boolean hasSuccessor = !replica.isLeader() && replica.leader() != null;
-    if (!hasSuccessor && !(failure instanceof NotLeader)) {
-      return WriteReply.unavailable(failure);
-    }
-    if (!write.isForwarded) {
-      return forward(write, new LeaderSearch(shards, write.shard)).retried();
-    }
-    // Not 421, since some of the samples may be stored.
-    WriteReply reply =
-        WriteReply.unavailable("this node is no longer the leader; retry the request");
-    return hasSuccessor ? reply.withHeader(LeaderForwarder.HANDED_OVER_HEADER, "true") : reply;
-  }
-
-  private WriteReply forward(Write write, LeaderSearch search) throws InterruptedException {
-    Member leader = search.next();
-    if (leader == null) {
-      return awaitLeader(write, search)
-          ? appendOrForward(write)
-          : WriteReply.unavailable(search.obstacle());
-    }
-    Duration left = Duration.ofNanos(Math.max(0, write.deadlineNanos - System.nanoTime()));
-    if (left.isZero()) {
-      return WriteReply.unavailable(
-          "the write timed out before it could be forwarded to the leader; retry it");
-    }
-    if (write.body.owner().isOutdatedBy(table.settings())) {
-      return WriteReply.unavailable(TenantCheck.JUST_SET);
-    }
-    write.budget.charge(write.body.compressingBytes());
-    IOException failure = null;
-    try {
-      WriteReply reply = forwarder.forward(search, leader, write.rules, write.body, left).await();
-      if (reply != null) {
-        return reply;
-      }
-    } catch (IOException e) {
-      failure = e;
-    } finally {
-      write.budget.release(write.body.compressingBytes());
-    }
-    return failure != null ? repeat(write, search, failure) : searchOn(write, search);
-  }
-
-  /** After a search in vain: whether the local replica learns of a leader that it has missed. */
-  private boolean awaitLeader(Write write, LeaderSearch search) throws InterruptedException {
-    ShardReplica replica = table.current().replica(write.shard).orElse(null);
-    if (replica == null || System.nanoTime() - write.deadlineNanos >= 0) {
-      return false;
-    }
-    return leaderWait.awaitSuccessor(replica, write.deadlineNanos)
-        || Optional.ofNullable(replica.leader())
-            .filter(leader -> !search.hasAsked(leader))
-            .isPresent();
-  }
-
-  /** After a member has turned the write away, perhaps because it has handed over to this node. */
-  private WriteReply searchOn(Write write, LeaderSearch search) throws InterruptedException {
-    boolean leads = table.current().replica(write.shard).filter(ShardReplica::isLeader).isPresent();
-    return leads ? appendOrForward(write) : forward(write, search);
+        write.deadlineNanos());
   }
 }
