@@ -11,7 +11,7 @@ import io.rafttsdb.node.http.GrpcClient;
 import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.otlp.OtlpEndpoint;
-import io.rafttsdb.node.query.TenantRemoval;
+import io.rafttsdb.node.retention.TenantRemoval;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
 import io.rafttsdb.storage.api.TenantSettings;

@@ -7,7 +7,7 @@ import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.node.admission.Deadline;
-import io.rafttsdb.node.query.TenantRemoval;
+import io.rafttsdb.node.retention.TenantRemoval;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.RuleNamespaces;
 import io.rafttsdb.node.schedule.Pause;

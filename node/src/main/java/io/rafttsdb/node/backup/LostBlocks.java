@@ -2,6 +2,7 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.api.AdminApi;
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.Permits;
 import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.http.Access;
@@ -9,7 +10,6 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerReply;
-import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonRecords;

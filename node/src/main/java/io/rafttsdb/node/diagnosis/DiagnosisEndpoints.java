@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.Permits;
 import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.AccessCheck;
@@ -12,7 +13,6 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.peer.PeerRequest;
-import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.node.usage.QueryReport;

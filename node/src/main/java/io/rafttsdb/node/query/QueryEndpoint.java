@@ -6,6 +6,7 @@ import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.JsonOutput;
+import io.rafttsdb.node.api.Permits;
 import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;

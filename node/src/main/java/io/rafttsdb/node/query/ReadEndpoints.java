@@ -2,6 +2,7 @@ package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.admission.MemoryPool;
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.Permits;
 import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.http.HttpReply;

@@ -87,7 +87,7 @@ public record ReadParameters(HttpRequest request) {
   }
 
   /** Milliseconds since 1970, or {@code absentMs} if the parameter is absent. */
-  long timeMs(String name, long absentMs) throws ApiError {
+  public long timeMs(String name, long absentMs) throws ApiError {
     String errorPrefix = "invalid time value for '" + name + "': ";
     return text(name).isEmpty() ? absentMs : parsed(name, ReadParameters::parseTimeMs, errorPrefix);
   }

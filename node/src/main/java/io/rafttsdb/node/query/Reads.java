@@ -6,6 +6,7 @@ import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.admission.RequestTimedOut;
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.Permits;
 import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;

@@ -5,6 +5,7 @@ import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PerTenant;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.Permits;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.promql.PromQl;

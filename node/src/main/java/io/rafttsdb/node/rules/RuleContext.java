@@ -3,7 +3,7 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.activity.ActivityTracker.Activity;
 import io.rafttsdb.node.api.ApiError;
-import io.rafttsdb.node.query.Permits;
+import io.rafttsdb.node.api.Permits;
 import io.rafttsdb.node.query.RuleOwner;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.query.RuleQueries.View;

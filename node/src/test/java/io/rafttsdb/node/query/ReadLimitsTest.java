@@ -3,6 +3,7 @@ package io.rafttsdb.node.query;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.api.Permits;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;

@@ -12,7 +12,7 @@ import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerTransport;
-import io.rafttsdb.node.query.AdminRequests;
+import io.rafttsdb.node.retention.AdminRequests;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.Member;

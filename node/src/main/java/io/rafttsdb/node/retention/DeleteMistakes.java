@@ -1,9 +1,10 @@
-package io.rafttsdb.node.query;
+package io.rafttsdb.node.retention;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.text.Spelling;
 import java.time.Duration;
 import java.time.Instant;

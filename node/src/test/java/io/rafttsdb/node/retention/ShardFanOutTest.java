@@ -1,4 +1,4 @@
-package io.rafttsdb.node.query;
+package io.rafttsdb.node.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

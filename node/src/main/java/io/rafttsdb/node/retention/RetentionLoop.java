@@ -1,20 +1,18 @@
-package io.rafttsdb.node.read;
+package io.rafttsdb.node.retention;
 
-import io.rafttsdb.node.admission.Deadline;
-import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.node.read.Consistency;
+import io.rafttsdb.node.read.ShardHistories;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.duty.RetentionDuty;
-import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.ClusterRetention;
 import io.rafttsdb.storage.manifest.ShardHistory;
-import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,12 +33,12 @@ public final class RetentionLoop implements AutoCloseable {
 
   private static final Duration PERIOD = Duration.ofSeconds(1);
   private static final Duration ONE_SHARD_PERIOD = Duration.ofSeconds(10);
-  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(4);
 
   /** On average, so that a node's requests don't grow with the cluster. */
   private static final int REQUESTS_PER_ROUND = 2;
 
-  private final ShardLocator locator;
+  private final ShardTable table;
+  private final ShardHistories histories;
   private final Supplier<OptionalLong> trustedNowMs;
   private final Rounds thread = new Rounds("retention", this::round);
 
@@ -51,7 +49,8 @@ public final class RetentionLoop implements AutoCloseable {
   /** {@code trustedNowMs} is empty while the clock can't be trusted. */
   public RetentionLoop(
       ShardTable table, PeerTransport transport, Supplier<OptionalLong> trustedNowMs) {
-    this.locator = new ShardLocator(table, transport, false); // its reads count in no metric
+    this.table = table;
+    this.histories = new ShardHistories(table, transport);
     this.trustedNowMs = trustedNowMs;
   }
 
@@ -61,7 +60,7 @@ public final class RetentionLoop implements AutoCloseable {
 
   private Duration round() throws InterruptedException {
     try {
-      ShardMap map = locator.table.current();
+      ShardMap map = table.current();
       if (map.shardCount() == 1) {
         return ONE_SHARD_PERIOD;
       }
@@ -93,12 +92,13 @@ public final class RetentionLoop implements AutoCloseable {
             / REQUESTS_PER_ROUND;
     long rangeMs = led.values().iterator().next().blockRangeMs();
     ClusterRetention likely =
-        new ClusterRetention(survey(map, Consistency.STALE), rangeMs, trustedNowMs.get());
+        new ClusterRetention(histories.survey(map, Consistency.STALE), rangeMs, trustedNowMs.get());
     duties.forEach(duty -> duty.report(likely, map.routes().shards().size()));
     if (duties.stream().anyMatch(duty -> duty.hasWork(likely))) {
       // A replica that is behind may still count blocks that are gone.
       ClusterRetention sure =
-          new ClusterRetention(survey(map, Consistency.LINEARIZABLE), rangeMs, trustedNowMs.get());
+          new ClusterRetention(
+              histories.survey(map, Consistency.LINEARIZABLE), rangeMs, trustedNowMs.get());
       for (RetentionDuty duty : duties) {
         duty.carryOut(sure);
       }
@@ -110,7 +110,7 @@ public final class RetentionLoop implements AutoCloseable {
    * thread.
    */
   public OptionalLong freeBytes() throws InterruptedException {
-    Settings settings = locator.table.settings();
+    Settings settings = table.settings();
     return settings == null
         ? OptionalLong.empty()
         : history()
@@ -122,47 +122,15 @@ public final class RetentionLoop implements AutoCloseable {
 
   /** Of all shards; empty unless each of them answers. Any thread. */
   public Optional<List<ShardHistory>> history() throws InterruptedException {
-    ShardMap map = locator.table.current();
+    ShardMap map = table.current();
     try {
       return map.isEmpty()
           ? Optional.empty()
-          : Optional.of(survey(map, Consistency.LINEARIZABLE))
+          : Optional.of(histories.survey(map, Consistency.LINEARIZABLE))
               .filter(all -> all.size() == map.routes().shards().size());
     } catch (ApiError e) {
       return Optional.empty();
     }
-  }
-
-  /** Of the shards that answer in time. It reads as rules do, so that queries can't hold it up. */
-  private List<ShardHistory> survey(ShardMap map, Consistency consistency)
-      throws ApiError, InterruptedException {
-    Demand demand = new Demand(consistency, null, "", null, true);
-    ClusterRead read = new ClusterRead(locator, map, demand, Deadline.after(ANSWER_LIMIT));
-    List<ShardCall<ShardHistory>> calls = new ArrayList<>();
-    List<ShardHistory> shards = new ArrayList<>();
-    try {
-      for (ShardSource source : read.sources(map, Piece.WHOLE)) {
-        ReadHistory operation =
-            new ReadHistory(map.routes().pieceOf(source.shard()).orElseThrow().count());
-        calls.add(
-            new ShardCall<>(
-                source, new Question<>(operation, null, null, RequestBudget.UNLIMITED)));
-        if (consistency != Consistency.STALE || !source.isExpectedHere()) {
-          calls.getLast().start();
-        }
-      }
-      for (ShardCall<ShardHistory> call : calls) {
-        try (ShardAnswer<ShardHistory> answer = call.take()) {
-          shards.add(answer.result());
-        } catch (ShardSource.Retired | ApiError | ApiError.Unchecked | MemoryRefused e) {
-          log.debug("retention leaves out shard {}: {}", call.source.shard(), e.getMessage());
-        }
-      }
-    } finally {
-      calls.forEach(ShardCall::cancel);
-      calls.forEach(ShardCall::discard);
-    }
-    return shards;
   }
 
   @Override

@@ -1,7 +1,6 @@
-package io.rafttsdb.node.query;
+package io.rafttsdb.node.retention;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.AdminApi;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
@@ -9,25 +8,15 @@ import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.node.query.DeleteSelectors;
+import io.rafttsdb.node.query.ReadEndpoints;
 import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.promql.PromQl;
-import io.rafttsdb.promql.QueryLimits;
-import io.rafttsdb.promql.ast.Expr.Span;
-import io.rafttsdb.promql.ast.Expr.VectorSelector;
-import io.rafttsdb.promql.ast.Modifiers;
-import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.storage.model.Matcher;
-import io.rafttsdb.storage.model.RegexCompiler;
-import io.rafttsdb.storage.model.RequestBudget;
-import io.rafttsdb.storage.regex.LiteralRegex;
-import io.rafttsdb.storage.regex.RegexLimits;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -47,8 +36,7 @@ public final class AdminEndpoints {
   private static final Duration CLEAN_LIMIT = Duration.ofMinutes(10);
 
   private final AdminApi admin;
-  private final Reads reads;
-  private final PromQl parser = new PromQl(QueryLimits.DEFAULT);
+  private final DeleteSelectors selectors;
   private final ShardLeaders leaders;
   private final InstantSource clock;
 
@@ -59,7 +47,7 @@ public final class AdminEndpoints {
       InstantSource clock,
       boolean isEnabled) {
     this.clock = clock;
-    this.reads = queries.reads();
+    this.selectors = new DeleteSelectors(queries);
     this.admin = new AdminApi(table, isEnabled);
     this.leaders = new ShardLeaders(table, client);
   }
@@ -82,82 +70,28 @@ public final class AdminEndpoints {
     DeleteMistakes.refuse(sent, clock.instant());
     if (DeleteMistakes.isDryRun(sent)) {
       // Never passed on: a leader of release 0.2.0 would ignore the parameter, and delete.
-      return new LookupEndpoints(parser, reads).series(sent);
+      return selectors.list(sent);
     }
-    return reads.withBudget(sent, budget -> deleteSeries(sent, budget));
+    return selectors.parse(sent, this::delete);
   }
 
-  private HttpReply deleteSeries(HttpRequest sent, PooledBudget budget)
+  private HttpReply delete(DeleteSelectors.Selected selected)
       throws ApiError, InterruptedException {
-    HttpRequest request =
-        reads.parse(Reads.Kind.LOOKUP, sent, budget, _ -> rewritten(sent, budget));
-    ReadParameters parameters = new ReadParameters(request);
-    List<List<Matcher>> matcherSets =
-        reads.parse(
-            Reads.Kind.LOOKUP, request, budget, _ -> parameters.matcherSets(parser, budget));
-    if (matcherSets.isEmpty()) {
-      throw ApiError.badData("no match[] parameter provided");
-    }
-    long startMs = parameters.timeMs("start", Long.MIN_VALUE);
-    long endMs = parameters.timeMs("end", Long.MAX_VALUE);
+    long startMs = selected.startMs();
+    long endMs = selected.endMs();
     if (startMs > endMs) {
       return HttpReply.noContent(); // an empty range, as in Prometheus
     }
     AdminFanOut.Work delete =
         shard -> {
-          for (List<Matcher> matchers : matcherSets) {
+          for (List<Matcher> matchers : selected.matcherSets()) {
             if (!await(shard.proposals().delete(matchers, startMs, endMs), DELETE_LIMIT)) {
               return false;
             }
           }
           return true;
         };
-    return new AdminFanOut(leaders, request, delete, DELETE_LIMIT).answer();
-  }
-
-  /**
-   * Rewrites the selectors for the leader that gets the forwarded request. It knows nothing about
-   * the user, so the user's label is added. It may run an older release, so regular expressions get
-   * the form that all releases evaluate correctly.
-   */
-  private HttpRequest rewritten(HttpRequest request, PooledBudget budget) throws ApiError {
-    UserLabel label = request.userLabel();
-    long beforeBytes = budget.memory().usedBytes();
-    List<List<Matcher>> matcherSets = new ReadParameters(request).matcherSets(parser, budget);
-    long parsedBytes = budget.memory().usedBytes() - beforeBytes;
-    List<String> selectors = new ArrayList<>();
-    boolean isChanged = false;
-    for (List<Matcher> matchers : matcherSets) {
-      checkSizes(matchers, budget); // before the stored form is compiled
-      List<Matcher> all = new ArrayList<>(matchers.stream().map(Matcher::toStored).toList());
-      if (label != null) {
-        all.add(ShardedStorage.matcher(label));
-      }
-      isChanged |= !all.equals(matchers);
-      selectors.add(Printer.print(new VectorSelector(all, Modifiers.NONE, new Span(0, 0)), budget));
-    }
-    budget.release(parsedBytes);
-    return isChanged ? request.with(ReadParameters.SELECTORS, selectors) : request;
-  }
-
-  /**
-   * Limits regex sizes: the matchers go into the log, and replicas of older versions compile each
-   * regex as a whole. Each is charged on its own, since replicas do not share equal ones.
-   */
-  private static void checkSizes(List<Matcher> matchers, RequestBudget budget) throws ApiError {
-    for (Matcher matcher : matchers) {
-      boolean isRegex =
-          matcher.type() == Matcher.Type.REGEX || matcher.type() == Matcher.Type.NOT_REGEX;
-      try {
-        if (isRegex && LiteralRegex.alternatives(matcher.value()) == null) {
-          RegexLimits.check(matcher.value());
-          var _ =
-              new RegexCompiler(budget).matcher(matcher.type(), matcher.name(), matcher.value());
-        }
-      } catch (IllegalArgumentException e) {
-        throw ApiError.badParameter("match[]", String.valueOf(e.getMessage()));
-      }
-    }
+    return new AdminFanOut(leaders, selected.request(), delete, DELETE_LIMIT).answer();
   }
 
   private HttpReply cleanTombstones(HttpRequest request) throws ApiError, InterruptedException {

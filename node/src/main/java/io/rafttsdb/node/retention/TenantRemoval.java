@@ -1,4 +1,4 @@
-package io.rafttsdb.node.query;
+package io.rafttsdb.node.retention;
 
 import io.rafttsdb.node.api.AdminApi;
 import io.rafttsdb.node.api.ApiError;

@@ -1,7 +1,6 @@
-package io.rafttsdb.node.query;
+package io.rafttsdb.node.api;
 
 import io.rafttsdb.node.admission.PerTenant;
-import io.rafttsdb.node.api.ApiError;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;
@@ -43,7 +42,7 @@ public final class Permits {
   }
 
   /** {@code flag} sets the count, and is named in errors; empty if the count is fixed. */
-  Permits(String what, int count, String flag) {
+  public Permits(String what, int count, String flag) {
     this.what = what;
     this.advice = flag.isEmpty() ? "" : ", or raise " + flag;
     this.count = count;
@@ -55,7 +54,7 @@ public final class Permits {
   }
 
   /** A pool of platform threads that end when idle. */
-  static ThreadPoolExecutor threads(String name, int count) {
+  public static ThreadPoolExecutor threads(String name, int count) {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(
             count,
@@ -74,21 +73,21 @@ public final class Permits {
     T run() throws ApiError, InterruptedException;
   }
 
-  int running() {
+  public int running() {
     return count - free.availablePermits();
   }
 
-  int waiting() {
+  public int waiting() {
     return free.getQueueLength() + waitingTenants.get();
   }
 
   /** Number of callers that timed out waiting for a permit. */
-  long refused() {
+  public long refused() {
     return refused.sum();
   }
 
   /** {@code tenant} is empty for the requests of others. */
-  Permit acquire(String tenant, Duration left) throws ApiError, InterruptedException {
+  public Permit acquire(String tenant, Duration left) throws ApiError, InterruptedException {
     return acquire(
         tenant,
         Math.min(left.toNanos(), WAIT_MAX.toNanos()),
@@ -152,7 +151,7 @@ public final class Permits {
   }
 
   /** Refuses the work unless a permit is free. */
-  void runNow(String tenant, Runnable work) throws ApiError, InterruptedException {
+  public void runNow(String tenant, Runnable work) throws ApiError, InterruptedException {
     try (Permit permit = acquire(tenant, 0, "")) {
       boolean _ =
           permit.call(() -> {
@@ -163,7 +162,7 @@ public final class Permits {
   }
 
   /** Released by closing it. */
-  final class Permit implements AutoCloseable {
+  public final class Permit implements AutoCloseable {
     private final Runnable releaseOfTenant;
     private boolean over;
 
@@ -175,7 +174,7 @@ public final class Permits {
      * Runs work while the caller waits. Interrupting the caller interrupts the work, but the caller
      * still waits for it to end, so that its resources are no longer in use afterwards.
      */
-    <T> T call(Work<T> work) throws ApiError, InterruptedException {
+    public <T> T call(Work<T> work) throws ApiError, InterruptedException {
       if (!Thread.currentThread().isVirtual()) {
         return work.run();
       }
