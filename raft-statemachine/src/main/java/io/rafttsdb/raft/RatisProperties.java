@@ -129,7 +129,6 @@ public final class RatisProperties {
     // With it, an append could be mistaken for another that starts at the same index.
     Log.setAppendEntriesComposeEnabled(properties, false);
     Log.setCorruptionPolicy(properties, Log.CorruptionPolicy.EXCEPTION); // LogCheck decides first
-    Log.setPurgeUptoSnapshotIndex(properties, true); // a dead follower must not pin the log
     Log.setPurgeGap(properties, limits.purgeGap());
     Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(ENTRY_BYTES_MAX));
     Log.Appender.setBufferElementLimit(properties, APPEND_ENTRIES_MAX);

@@ -4,6 +4,8 @@ import static io.rafttsdb.raft.TestCluster.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.storage.SnapshotTaker;
+import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -109,6 +111,28 @@ class CatchUpTest {
       cluster.answers.release();
     }
     return isAsking;
+  }
+
+  @Test
+  void earlySnapshotsLeaveTheLogThatAnAbsentFollowerNeeds() throws Exception {
+    cluster.limits = TestLimits.withSnapshots(cluster.limits, 64 << 20, Duration.ofDays(1));
+    cluster.startAll().awaitReady();
+    write();
+    int absent = (cluster.leaderIndex() + 1) % 3;
+    cluster.stop(absent);
+    SampleBatch large = SnapshotTest.repeatsOfTheFirstSample();
+    SnapshotTaker taker = cluster.leader().prepared().storage.snapshots();
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> {
+          cluster.write(large);
+          return taker.stats().taken() >= 3;
+        });
+
+    ShardReplica back = cluster.start(absent);
+    assertCaughtUp(absent);
+    assertThat(back.prepared().installer.installed.sum()).isZero();
   }
 
   /** Its snapshot, taken when it stopped, ends just before the next leader's log. */

@@ -52,8 +52,7 @@ class RatisPropertiesTest {
   }
 
   @Test
-  void theLogIsPurgedUpToTheSnapshotAndInstallsAreNotified() {
-    assertThat(Log.purgeUptoSnapshotIndex(properties)).isTrue();
+  void installsAreNotifiedAndSnapshotsCanBeRequested() {
     assertThat(Log.Appender.installSnapshotEnabled(properties)).isFalse();
     assertThat(RaftServerConfigKeys.Snapshot.creationGap(properties)).isEqualTo(1);
   }

@@ -45,6 +45,15 @@ class SnapshotTest {
         Duration.ZERO);
   }
 
+  /** Almost a megabyte of log that adds nothing to the Head. */
+  static SampleBatch repeatsOfTheFirstSample() {
+    SampleBatch.Builder repeats = new SampleBatch.Builder().series(Labels.of("__name__", "a"));
+    for (int i = 0; i < 100_000; i++) {
+      repeats.sample(TestCluster.START_MS, 0);
+    }
+    return repeats.build();
+  }
+
   @BeforeEach
   void makeCluster() throws Exception {
     cluster = new TestCluster(root, 1);
@@ -119,11 +128,7 @@ class SnapshotTest {
     cluster.limits = TestLimits.withSnapshots(cluster.limits, configuredBytes, Duration.ofDays(1));
     cluster.startAll();
     write(1);
-    SampleBatch.Builder repeats = new SampleBatch.Builder().series(Labels.of("__name__", "a"));
-    for (int i = 0; i < 100_000; i++) {
-      repeats.sample(TestCluster.START_MS, 0);
-    }
-    SampleBatch large = repeats.build();
+    SampleBatch large = repeatsOfTheFirstSample();
     for (int start = 0; start < 2; start++) {
       long first = firstIndexOfLog();
       SnapshotTaker taker = cluster.replica(0).prepared().storage.snapshots();
@@ -134,7 +139,7 @@ class SnapshotTest {
             cluster.write(large);
             return firstIndexOfLog() > first;
           });
-      assertThat(taker.stats().dueLogBytes()).isEqualTo(8 << 20);
+      assertThat(taker.stats().dueLogBytes()).isLessThan(configuredBytes / 3);
       cluster.stop(0);
       assertThat(segments().stream().mapToLong(file -> file.toFile().length()).sum())
           .isGreaterThanOrEqualTo(configuredBytes);

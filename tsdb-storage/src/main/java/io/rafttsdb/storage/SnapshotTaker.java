@@ -48,8 +48,8 @@ public final class SnapshotTaker {
   /** Less log is replayed in no time. */
   private static final long EARLY_LOG_BYTES_MIN = 8 << 20;
 
-  /** Linking and forcing a block's files costs about as much as writing this much of an image. */
-  private static final long BLOCK_BYTES = 64 << 10;
+  /** Linking a block or a head chunk file counts as writing this much of an image. */
+  private static final long LINK_BYTES = 64 << 10;
 
   public static final long KEEP_LOG = -1;
 
@@ -196,7 +196,8 @@ public final class SnapshotTaker {
     long costBytes =
         snapshots
             .newest()
-            .map(last -> last.writtenBytes() + BLOCK_BYTES * last.blocks().size())
+            .map(last ->
+                last.writtenBytes() + LINK_BYTES * (last.blocks().size() + last.files().size()))
             .orElse(0L);
     long earlyBytes = Math.max(EARLY_LOG_BYTES_MIN, EARLY_FACTOR * costBytes);
     return Math.min(stretched((double) earlyBytes), fullLogBytes());
@@ -211,8 +212,9 @@ public final class SnapshotTaker {
    * early, it is what two ordinary ones would have had between them.
    */
   public Optional<Reserve> reserve() {
-    return dueLogBytes() < fullLogBytes() && !state.published().isReleased()
-        ? Optional.of(new Reserve(fullLogBytes(), schedule.interval))
+    long bytes = stretched(schedule.logBytes * share.getAsDouble());
+    return bytes > stretched(EARLY_LOG_BYTES_MIN) && !isRoomShort && !state.published().isReleased()
+        ? Optional.of(new Reserve(bytes, schedule.interval))
         : Optional.empty();
   }
 
