@@ -36,7 +36,7 @@ final class RestartBenchmark {
    * Runs the benchmark.
    *
    * @param arguments as those of {@link IngestBenchmark}; a system is killed as often as there are
-   *     rounds, before a workload is written and after
+   *     rounds
    */
   public static void main(String[] arguments) throws Exception {
     IngestOptions options = IngestOptions.parse(arguments);
@@ -51,39 +51,49 @@ final class RestartBenchmark {
 
   private static void run(Workload workload, List<Contender> contenders, IngestOptions options)
       throws IOException, InterruptedException {
+    List<RunningContender> systems = new ArrayList<>();
+    try {
+      for (Contender contender : contenders) {
+        systems.add(RunningContender.start(contender, options.data()));
+        System.out.printf(
+            Locale.ROOT,
+            "%s, empty: ready after %.2f s%n",
+            contender.name(),
+            systems.getLast().restartAfterKill());
+      }
+      System.out.printf(Locale.ROOT, "%s: %,d samples%n", workload.name(), fill(systems, workload));
+      restartInTurns(systems, options.rounds(), workload.name());
+    } finally {
+      systems.forEach(RunningContender::close);
+    }
+  }
+
+  /** Returns the number of samples that each system got. */
+  private static long fill(List<RunningContender> systems, Workload workload)
+      throws IOException, InterruptedException {
     int furtherSteps = Math.max(FURTHER_STEPS_MIN, FURTHER_SAMPLES_MAX / workload.series());
     Workload longest =
         new Workload(
             workload.name(), workload.series(), workload.samplesPerSeries() + furtherSteps);
     InstantSource clock = InstantSource.fixed(InstantSource.system().instant());
-    List<Double> medians = new ArrayList<>();
-    int written = 0;
-    for (Contender contender : contenders) {
-      try (RunningContender running = RunningContender.start(contender, options.data())) {
-        double _ = restart(running, options.rounds(), "empty", 0);
-        int ofFirst = written;
-        IngestRun.End end =
-            medians.isEmpty()
-                ? request -> request >= workload.requests() && isSnapshotAlmostDue(running)
-                : request -> request == ofFirst;
-        written = IngestRun.writeUntil(longest, running.url(), clock, end);
-        if (written == longest.requests()) {
-          throw new IllegalStateException("no snapshot became due within " + written + " requests");
-        }
-        QueriesBenchmark.awaitRest(contender, running.tree());
-        long samples = (long) written * Workload.SAMPLES_PER_REQUEST;
-        medians.add(restart(running, options.rounds(), workload.name(), samples));
-      }
+    RunningContender ours = systems.getFirst();
+    int requests =
+        IngestRun.writeUntil(
+            longest,
+            ours.url(),
+            clock,
+            next -> next >= workload.requests() && isSnapshotAlmostDue(ours));
+    if (requests == longest.requests()) {
+      throw new IllegalStateException("no snapshot became due within " + requests + " requests");
     }
-    for (int i = 1; i < contenders.size(); i++) {
-      System.out.printf(
-          Locale.ROOT,
-          "%s: %s / %s, of the medians: %.2f%n",
-          workload.name(),
-          contenders.getFirst().name(),
-          contenders.get(i).name(),
-          medians.getFirst() / medians.get(i));
+    QueriesBenchmark.awaitRest(ours.contender(), ours.tree());
+    ours.kill(); // or it would take a snapshot after ten minutes
+    for (RunningContender other : systems.subList(1, systems.size())) {
+      int _ = IngestRun.writeUntil(longest, other.url(), clock, next -> next == requests);
+      QueriesBenchmark.awaitRest(other.contender(), other.tree());
+      other.kill();
     }
+    return (long) requests * Workload.SAMPLES_PER_REQUEST;
   }
 
   private static boolean isSnapshotAlmostDue(RunningContender ours) throws IOException {
@@ -94,29 +104,42 @@ final class RestartBenchmark {
     return share >= ALMOST_DUE && share < (1 + ALMOST_DUE) / 2; // some requests are under way
   }
 
-  /** Returns the median of the seconds. */
-  private static double restart(RunningContender running, int rounds, String name, long samples)
+  /** Only one system runs at a time. They take turns, since the machine's speed drifts. */
+  private static void restartInTurns(List<RunningContender> systems, int rounds, String name)
       throws IOException, InterruptedException {
-    Contender contender = running.contender();
-    double[] seconds = new double[rounds];
+    double[][] seconds = new double[systems.size()][rounds];
     for (int round = 0; round < rounds; round++) {
-      double dataMib = sizeMib(running.data(), _ -> true);
-      double logMib = sizeMib(running.data(), contender::isLog);
-      seconds[round] = running.restartAfterKill();
+      for (int i = 0; i < systems.size(); i++) {
+        RunningContender system = systems.get(i);
+        double logMib = sizeMib(system.data(), system.contender()::isLog);
+        seconds[i][round] = system.restartAfterKill();
+        system.kill();
+        System.out.printf(
+            Locale.ROOT,
+            "%s, %s, round %d: %,.0f MiB of log, ready after %.2f s%n",
+            name,
+            system.contender().name(),
+            round + 1,
+            logMib,
+            seconds[i][round]);
+      }
+    }
+    for (int i = 1; i < systems.size(); i++) {
       System.out.printf(
           Locale.ROOT,
-          "%-8s %-18s round %d: %,12d samples  %,7.0f MiB on disk, %,7.0f of them log  ready"
-              + " after %6.2f s%n",
+          "%s: %s / %s, medians: %.2f / %.2f s = %.2f%n",
           name,
-          contender.name(),
-          round + 1,
-          samples,
-          dataMib,
-          logMib,
-          seconds[round]);
+          systems.getFirst().contender().name(),
+          systems.get(i).contender().name(),
+          median(seconds[0]),
+          median(seconds[i]),
+          median(seconds[0]) / median(seconds[i]));
     }
-    Arrays.sort(seconds);
-    return (seconds[rounds / 2] + seconds[(rounds - 1) / 2]) / 2;
+  }
+
+  private static double median(double[] values) {
+    double[] sorted = Arrays.stream(values).sorted().toArray();
+    return (sorted[sorted.length / 2] + sorted[(sorted.length - 1) / 2]) / 2;
   }
 
   private static double sizeMib(Path directory, Predicate<Path> counted) throws IOException {

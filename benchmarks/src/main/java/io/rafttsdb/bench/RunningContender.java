@@ -83,14 +83,20 @@ final class RunningContender implements AutoCloseable {
    * writes.
    */
   double restartAfterKill() throws IOException, InterruptedException {
+    kill();
+    long start = System.nanoTime();
+    launch();
+    return (System.nanoTime() - start) / 1e9;
+  }
+
+  /** Ends all processes with SIGKILL. */
+  void kill() {
     List<ProcessHandle> all = tree().all().toList();
     all.forEach(ProcessHandle::destroyForcibly);
     for (ProcessHandle each : all) {
       each.onExit().join();
     }
-    long start = System.nanoTime();
-    launch();
-    return (System.nanoTime() - start) / 1e9;
+    processes.clear();
   }
 
   boolean isAlive() {
