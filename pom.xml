@@ -675,6 +675,15 @@
               <skip>${applications.skip}</skip>
             </configuration>
           </plugin>
+          <!-- ./raft-tsdb release deploys them into a directory. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-deploy-plugin</artifactId>
+            <version>3.1.4</version>
+            <configuration>
+              <skip>${applications.skip}</skip>
+            </configuration>
+          </plugin>
         </plugins>
       </build>
     </profile>

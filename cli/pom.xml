@@ -150,6 +150,34 @@
         </dependency>
       </dependencies>
     </profile>
+    <!-- For ./raft-tsdb release: target/bom.json, to which deploy/package/complete-bill adds what Maven can't see. -->
+    <profile>
+      <id>bill</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.3</version>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+              </execution>
+            </executions>
+            <configuration>
+              <projectType>application</projectType>
+              <outputFormat>json</outputFormat>
+              <includeProvidedScope>false</includeProvidedScope>
+              <skipAttach>true</skipAttach>
+              <skipNotDeployed>false</skipNotDeployed>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- For node/fuzz. The targets are plain Java, so other builds don't need Jazzer. -->
     <profile>
       <id>fuzz</id>

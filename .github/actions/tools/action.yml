@@ -20,3 +20,4 @@ runs:
         apt-get -qq update
         apt-get -qq -y --no-install-recommends install maven openjdk-17-jdk-headless
         git config --global --add safe.directory "$GITHUB_WORKSPACE"
+        git config --global --add safe.directory "$GITHUB_WORKSPACE/.git" # a release fetches from it
