@@ -29,12 +29,6 @@
       <groupId>io.airlift</groupId>
       <artifactId>aircompressor-v3</artifactId>
     </dependency>
-    <!-- A real sender. -->
-    <dependency>
-      <groupId>io.opentelemetry</groupId>
-      <artifactId>opentelemetry-exporter-otlp</artifactId>
-      <version>${opentelemetry.version}</version>
-    </dependency>
     <dependency>
       <groupId>io.rafttsdb</groupId>
       <artifactId>test-support</artifactId>
