@@ -7,6 +7,7 @@ import io.rafttsdb.node.read.ShardOperation;
 import io.rafttsdb.node.read.ShardView;
 import io.rafttsdb.node.read.WireReader;
 import io.rafttsdb.node.read.WireWriter;
+import io.rafttsdb.node.usage.TenantReport;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ShardedSource;
@@ -53,6 +54,16 @@ final class ReleasedQueryMessagesTest {
         List.of(new ListBlocks.Block(new Ulid(1, 2), 3, 4, 5, 6, 7, 8, List.of(new Ulid(9, 10))));
     sent("blocks", new ListBlocks());
     assertThat(answered("blocks", new ListBlocks(), blocks)).isEqualTo(blocks);
+  }
+
+  @Test
+  void tenants() throws IOException {
+    CountTenants count = new CountTenants(200);
+    List<TenantReport.Metric> metrics = List.of(new TenantReport.Metric("m", 2));
+    List<TenantReport.Tenant> tenants =
+        List.of(new TenantReport.Tenant("a", 3, 0, metrics, TenantReport.Requests.NONE));
+    assertThat(sent("tenants", count).number()).isEqualTo(200);
+    assertThat(answered("tenants", count, tenants)).isEqualTo(tenants);
   }
 
   /** The rate of a gauge adds an annotation to the answer. */

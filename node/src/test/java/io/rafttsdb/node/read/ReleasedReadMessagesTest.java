@@ -10,6 +10,7 @@ import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
+import io.rafttsdb.storage.api.SampleChanges.Unchanged;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
@@ -59,6 +60,20 @@ final class ReleasedReadMessagesTest {
     assertThat(ask("label-names", new FindLabels(null, SELECTIONS)))
         .containsExactly("__name__", "id");
     assertThat(ask("label-values", new FindLabels("id", SELECTIONS))).containsExactly("1");
+  }
+
+  @Test
+  void theFirstOfManyValues() throws IOException {
+    FindLabels values = new FindLabels("id", Selection.limited(ServedShard.ALL, 2));
+    assertThat(ask("first", new FindFirst<>(2, values))).containsExactly("0", "1");
+  }
+
+  @Test
+  void whatHasNotChanged() throws IOException {
+    var _ = served.shard.delete(List.of(), Long.MIN_VALUE, 999);
+    served.shard.publish(2);
+    assertThat(ask("unchanged", new FindUnchanged(List.of(1L, 2L))))
+        .containsExactly(new Unchanged(999, Long.MAX_VALUE), Unchanged.ALL);
   }
 
   @Test
