@@ -49,7 +49,7 @@ final class CertificatesCommand implements Callable<Integer> {
       names = "--out",
       paramLabel = "DIR",
       description =
-          "The directory of the CA (default: certificates; for the three options that need a CA, else cluster/certificates).")
+          "The directory of the CA (default: certificates). An existing CA is also found in cluster/certificates.")
   private @Nullable Path given;
 
   @Option(

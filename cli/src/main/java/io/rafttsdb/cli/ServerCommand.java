@@ -125,7 +125,7 @@ final class ServerCommand implements Callable<Integer> {
       fallbackValue = "true",
       paramLabel = "true|false",
       description =
-          "Enable the admin API, which deleting series, import, restore and rules backfill need,"
+          "Enable the admin API, which deleting series, tenants or blocks, import, restore and rules backfill need,"
               + " and backups in a cluster without users (default: false).")
   private @Nullable String adminApi;
 

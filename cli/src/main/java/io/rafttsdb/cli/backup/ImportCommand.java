@@ -57,7 +57,8 @@ import picocli.CommandLine.Parameters;
           + " import a backup to undo a delete or replace a damaged block. All nodes need"
           + " admin-api = true (--web.enable-admin-api).",
       "With --tenant, a backup or bucket that has tenants gives only that tenant's series. All"
-          + " series of any other source become the tenant's. RAFT_TSDB_TENANT is refused."
+          + " series of any other source become the tenant's. So that this never happens by accident,"
+          + " import needs the option, and refuses a tenant that only RAFT_TSDB_TENANT names."
     },
     footer = {
       "  raft-tsdb import /var/lib/prometheus/snapshots/20260131T120000Z-1f2e3d4c",
@@ -110,7 +111,7 @@ public final class ImportCommand implements Callable<Integer>, ClusterOptions.Se
       names = "--tenant-label",
       paramLabel = "NAME",
       description =
-          "For blocks of Cortex, Mimir or Thanos Receive: set this label to the tenant's name, as the cluster's tenant_label is without asking.")
+          "For blocks of Cortex, Mimir or Thanos Receive: set this label to the tenant's name. The cluster's tenant_label is set without this option.")
   private @Nullable String tenantLabel;
 
   @Option(
