@@ -23,6 +23,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -91,7 +92,7 @@ public final class ImportLosses {
     progress.say(
         what
             + " left out, from before "
-            + keptFrom()
+            + keptFrom().truncatedTo(ChronoUnit.SECONDS)
             + ": that is older than the cluster's retention."
             + " See "
             + ProgramName.calledAs()
