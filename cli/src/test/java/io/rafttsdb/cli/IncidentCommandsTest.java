@@ -285,7 +285,9 @@ final class IncidentCommandsTest {
             assertThat(cluster.failed("overview"))
                 .contains("n1 does not answer. The other nodes are a majority"));
     cluster.nodes.stop(2);
-    assertThat(cluster.failed("overview")).doesNotContain("are a majority", "earlier release");
+    assertThat(cluster.failed("overview"))
+        .contains("Too few nodes answer for a majority", "docs/recovery.md")
+        .doesNotContain("are a majority", "earlier release");
     await()
         .atMost(NodesInProcess.LIMIT)
         .until(() -> cluster.nodes.get(0, "/-/ready").statusCode() != 200);

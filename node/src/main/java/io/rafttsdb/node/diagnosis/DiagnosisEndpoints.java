@@ -190,6 +190,9 @@ public final class DiagnosisEndpoints {
     if (nodes.table().clusterVersion() < ClusterVersions.LONG_HISTORY) {
       return "does not answer, or runs an earlier release"; // 0.2.0 has no such report
     }
+    if (!nodes.table().current().isEmpty() && !nodes.areMajority(answers.keySet())) {
+      return "does not answer. Too few nodes answer for a majority, which writes and queries need";
+    }
     boolean areOthersWell =
         answers.values().stream()
             .flatMap(node -> node.problems().stream())

@@ -63,7 +63,7 @@ public record Overview(
                 new Problem(
                     true,
                     name + " " + meaningOfSilence,
-                    "Start it, or read its log: a node that is far short of CPU drops connections. If its machine is lost, use `raft-tsdb replace-node`. This overview lacks the writes and queries that it served.",
+                    "Start it, or read its log: a node that is far short of CPU drops connections. If its machine is lost, use `raft-tsdb replace-node`; if a majority is lost, follow docs/recovery.md instead. This overview lacks the writes and queries that it served.",
                     "cluster"));
     Stream<Problem> rivals =
         Leadership.rivalsAmong(

@@ -139,7 +139,7 @@ public final class SnapshotPull {
     deleteFilesBut(Optional.empty());
     read.clear();
     LOG.info(
-        "received snapshot {} from {}: {} of {} blocks were downloaded",
+        "received snapshot {} from {}: downloaded its Head, and {} of its {} blocks",
         manifest.name(),
         leader.name(),
         fetched.size(),

@@ -251,8 +251,8 @@ public final class Bootstrap {
         + cluster
         + " has a member "
         + plan.name()
-        + ": its data was lost, so it cannot vote safely; stop it and restore its"
-        + " data directory, or have it replaced: raft-tsdb replace-node "
+        + ": its data was lost, so it cannot vote safely; stop it and mount its own"
+        + " data directory, but no older copy of that, or have it replaced: raft-tsdb replace-node "
         + plan.name()
         + urlOption();
   }

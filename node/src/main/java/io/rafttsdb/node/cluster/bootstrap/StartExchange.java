@@ -180,8 +180,7 @@ public final class StartExchange implements AutoCloseable {
       if (deadline.isOver()) {
         log.warn(
             "starting without checking whether this disk was rolled back to an older"
-                + " copy: fewer than {} other members answered",
-            needed);
+                + " copy: too few other members answered");
         break;
       }
       var _ = messages.tryAcquire(PAUSE.toMillis(), TimeUnit.MILLISECONDS);

@@ -113,7 +113,7 @@ final class BootstrapTest {
 
       assertThat(waiting(nodes, wiped))
           .contains("its data was lost")
-          .contains("restore its data directory");
+          .contains("mount its own data directory, but no older copy");
       assertThat(nodes.clusterIds()).hasSize(2);
     }
   }
