@@ -17,6 +17,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
@@ -32,11 +33,7 @@ public final class Cluster implements AutoCloseable {
   private final List<String> settings;
   private final List<NodeProcess> nodes = new ArrayList<>();
   private final List<NodeProcess> retired = new ArrayList<>();
-  private final HttpClient http =
-      HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(Duration.ofSeconds(2))
-          .build();
+  private HttpClient http = httpClient().build();
 
   /**
    * Writes the configuration files but starts nothing. The directory must be empty or new.
@@ -56,6 +53,19 @@ public final class Cluster implements AutoCloseable {
       // With a list of members, a single node would listen for others at each start.
       nodes.add(node(member, size == 1 ? List.of() : members, settings));
     }
+  }
+
+  private static HttpClient.Builder httpClient() {
+    return HttpClient.newBuilder()
+        .version(HttpClient.Version.HTTP_1_1)
+        .connectTimeout(Duration.ofSeconds(2));
+  }
+
+  /** Has each of {@link #nodes} asked over TLS, with a user's secret. Call before they start. */
+  public void secure(SSLContext tls, String secret) {
+    http.shutdownNow();
+    http = httpClient().sslContext(tls).build();
+    nodes.forEach(node -> node.secure(http, secret));
   }
 
   /** How many shards the nodes are configured to have. */

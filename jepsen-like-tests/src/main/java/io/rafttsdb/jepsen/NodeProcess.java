@@ -3,6 +3,7 @@ package io.rafttsdb.jepsen;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.client.ClientOptions;
+import io.rafttsdb.client.Credentials;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.jepsen.Ground.Member;
 import io.rafttsdb.testing.JavaCommand;
@@ -28,9 +29,10 @@ public final class NodeProcess extends ServerProcess {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(5);
 
   private final Path data;
-  private final URI http;
   private final int raftPort;
-  private final HttpClient client;
+  private URI http;
+  private HttpClient client;
+  private @Nullable String secret;
 
   /**
    * @param command the command line that starts the node
@@ -57,6 +59,13 @@ public final class NodeProcess extends ServerProcess {
             "-XX:TieredStopAtLevel=1",
             "-XX:-UsePerfData"),
         arguments.toArray(String[]::new));
+  }
+
+  /** See {@link Cluster#secure}. */
+  void secure(HttpClient trusting, String userSecret) {
+    http = URI.create("https://" + http.getAuthority());
+    client = trusting;
+    secret = userSecret;
   }
 
   public Path data() {
@@ -129,7 +138,7 @@ public final class NodeProcess extends ServerProcess {
   }
 
   public HttpResponse<String> get(String path, Duration timeout) throws IOException {
-    return send(HttpRequest.newBuilder(http.resolve(path)).timeout(timeout).build());
+    return send(HttpRequest.newBuilder(http.resolve(path)).timeout(timeout));
   }
 
   public HttpResponse<String> post(String path) throws IOException {
@@ -140,8 +149,7 @@ public final class NodeProcess extends ServerProcess {
     return send(
         HttpRequest.newBuilder(http.resolve(path))
             .timeout(READY_MAX)
-            .method(method, BodyPublishers.noBody())
-            .build());
+            .method(method, BodyPublishers.noBody()));
   }
 
   /** Requests a membership change, retrying until it is done or refused. */
@@ -157,9 +165,12 @@ public final class NodeProcess extends ServerProcess {
     return answers.getLast();
   }
 
-  private HttpResponse<String> send(HttpRequest request) throws IOException {
+  private HttpResponse<String> send(HttpRequest.Builder request) throws IOException {
+    if (secret != null) {
+      request.header("Authorization", "Bearer " + secret);
+    }
     try {
-      return client.send(request, BodyHandlers.ofString());
+      return client.send(request.build(), BodyHandlers.ofString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted", e);
@@ -168,6 +179,14 @@ public final class NodeProcess extends ServerProcess {
 
   /** A client that asks only this node. */
   public RaftTsdbClient onlyClient() {
-    return new RaftTsdbClient(ClientOptions.of(List.of(http)));
+    return new RaftTsdbClient(clientOptions());
+  }
+
+  /** The options of {@link #onlyClient}. */
+  public ClientOptions clientOptions() {
+    ClientOptions options = ClientOptions.of(List.of(http));
+    return secret == null
+        ? options
+        : options.with(client.sslContext()).with(Credentials.bearer(secret));
   }
 }

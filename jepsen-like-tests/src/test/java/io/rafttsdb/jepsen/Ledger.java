@@ -28,16 +28,19 @@ final class Ledger {
 
   private final int seriesPerWriter;
   private final int shards;
+  private final Map<String, String> addedLabels;
   private final Map<Integer, Queue<Entry>> entries = new ConcurrentHashMap<>();
 
   /**
    * An empty ledger.
    *
    * @param shards of the cluster: a request is stored as a whole in each, not across them
+   * @param addedLabels what the cluster adds to each series, such as its tenant
    */
-  Ledger(int seriesPerWriter, int shards) {
+  Ledger(int seriesPerWriter, int shards, Map<String, String> addedLabels) {
     this.seriesPerWriter = seriesPerWriter;
     this.shards = shards;
+    this.addedLabels = addedLabels;
   }
 
   /** The series of a request. */
@@ -60,7 +63,7 @@ final class Ledger {
 
   /** A ledger of the requests alone that were acknowledged by now. */
   Ledger acknowledged() {
-    Ledger copy = new Ledger(seriesPerWriter, shards);
+    Ledger copy = new Ledger(seriesPerWriter, shards, addedLabels);
     all().stream()
         .filter(entry -> entry.outcome() instanceof WriteOutcome.Acknowledged)
         .forEach(copy::add);
@@ -122,7 +125,8 @@ final class Ledger {
     int[] sent = new int[shards];
     int[] found = new int[shards];
     for (int s = 0; s < seriesPerWriter; s++) {
-      Map<String, String> labels = labels(entry.writer(), s);
+      Map<String, String> labels = new HashMap<>(labels(entry.writer(), s));
+      labels.putAll(addedLabels);
       int shard = shardOf(labels);
       sent[shard]++;
       Map<Long, Long> samples = left.getOrDefault(labels, Map.of());

@@ -16,7 +16,10 @@ final class LinkedGround implements Ground {
       "-ea -Xmx256m -XX:MaxDirectMemorySize=192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
   private static final String LINK = "raft-tsdb";
 
-  private final Ground.Loopback ground;
+  /** That of {@code raft-tsdb init}, so that its files can configure these nodes. */
+  private static final int RAFT_PORT_DISTANCE = 1000;
+
+  private final LoopbackPorts ports;
   private final Path first;
 
   /**
@@ -25,13 +28,14 @@ final class LinkedGround implements Ground {
    * @param first the launcher of the version that each node has at first
    */
   LinkedGround(LoopbackPorts ports, Path first) {
-    this.ground = new Ground.Loopback(ports);
+    this.ports = ports;
     this.first = first;
   }
 
   @Override
   public Member member(int number) {
-    return ground.member(number);
+    int httpPort = ports.nextWith(RAFT_PORT_DISTANCE);
+    return new Member("node" + number, "127.0.0.1", httpPort, httpPort + RAFT_PORT_DISTANCE);
   }
 
   @Override

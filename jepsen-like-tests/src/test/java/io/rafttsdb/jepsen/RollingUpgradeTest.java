@@ -133,7 +133,7 @@ class RollingUpgradeTest {
     load.awaitAcknowledged(STEP);
   }
 
-  private static String program(NodeProcess node) {
+  static String program(NodeProcess node) {
     return Objects.requireNonNull(node.status(), node::describe).getString("version");
   }
 
@@ -460,7 +460,7 @@ class RollingUpgradeTest {
                 .contains("all nodes have the same state"));
   }
 
-  private static void awaitVersion(Cluster cluster, int expected) {
+  static void awaitVersion(Cluster cluster, int expected) {
     for (NodeProcess node : cluster.nodes()) {
       Awaitility.await(node.name() + " has cluster version " + expected)
           .atMost(LIMIT)

@@ -65,15 +65,23 @@ final class Stored {
   /** The same, where there are other metrics too: a regular expression says which are compared. */
   static void assertHolds(List<NodeProcess> nodes, Ledger ledger, String metrics) throws Exception {
     for (NodeProcess node : nodes) {
-      RawSamples linearizable = read(node, metrics, Consistency.LINEARIZABLE);
-      assertNone(node, "linearizable", ledger.violations(linearizable.series()));
-      Awaitility.await(node.name() + " has applied " + linearizable.indexes())
-          .atMost(DEADLINE)
-          .until(() ->
-              haveReached(read(node, "none", Consistency.STALE).indexes(), linearizable.indexes()));
-      RawSamples own = read(node, metrics, Consistency.STALE);
-      assertNone(node, "its own state", ledger.violations(own.series()));
+      try (RaftTsdbClient client = node.onlyClient()) {
+        assertHolds(node, client, ledger, metrics);
+      }
     }
+  }
+
+  /** The same of one node, by a client that asks only it. */
+  static void assertHolds(NodeProcess node, RaftTsdbClient client, Ledger ledger, String metrics)
+      throws Exception {
+    RawSamples linearizable = read(client, metrics, Consistency.LINEARIZABLE);
+    assertNone(node, "linearizable", ledger.violations(linearizable.series()));
+    Awaitility.await(node.name() + " has applied " + linearizable.indexes())
+        .atMost(DEADLINE)
+        .until(() ->
+            haveReached(read(client, "none", Consistency.STALE).indexes(), linearizable.indexes()));
+    RawSamples own = read(client, metrics, Consistency.STALE);
+    assertNone(node, "its own state", ledger.violations(own.series()));
   }
 
   private static boolean haveReached(List<Long> applied, List<Long> seen) {

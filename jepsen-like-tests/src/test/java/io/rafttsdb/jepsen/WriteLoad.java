@@ -10,13 +10,17 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 
-/** Writers that write as fast as they are answered, each with its own client, until stopped. */
+/** Writers that write one request after the other, each with its own client, until stopped. */
 final class WriteLoad implements AutoCloseable {
 
   private static final Duration PROGRESS_MAX = Duration.ofSeconds(60);
@@ -25,39 +29,60 @@ final class WriteLoad implements AutoCloseable {
   private static final List<Duration> DEADLINES =
       List.of(Duration.ofMillis(300), Duration.ofSeconds(2), Duration.ofSeconds(40));
 
+  /** Longer than a restart of a node. */
+  private static final Duration RETRIES_MAX = Duration.ofMinutes(15);
+
+  private static final Duration SENDERS_PAUSE = Duration.ofMillis(100);
+
   private final Ledger ledger;
+  private final Duration pause;
   private final InstantSource clock = InstantSource.system();
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final List<Future<?>> writers = new ArrayList<>();
-  private volatile boolean stopped;
+  private final CountDownLatch stopped = new CountDownLatch(1);
 
-  private WriteLoad(int seriesPerWriter, int shards) {
-    this.ledger = new Ledger(seriesPerWriter, shards);
+  private WriteLoad(Ledger ledger, Duration pause) {
+    this.ledger = ledger;
+    this.pause = pause;
   }
 
-  /** Starts writers that know all nodes, each with another one as its first. */
+  /** Starts writers that never pause and know all nodes, each with another one as its first. */
   static WriteLoad start(Cluster cluster, int writers, int seriesPerWriter, long seed) {
-    WriteLoad load = new WriteLoad(seriesPerWriter, cluster.shards());
+    WriteLoad load =
+        new WriteLoad(new Ledger(seriesPerWriter, cluster.shards(), Map.of()), Duration.ZERO);
     SplittableRandom random = new SplittableRandom(seed);
     for (int w = 0; w < writers; w++) {
-      int writer = w;
       SplittableRandom own = random.split();
       List<URI> nodes = new ArrayList<>(cluster.nodes().stream().map(NodeProcess::http).toList());
-      Collections.rotate(nodes, writer);
-      load.writers.add(load.threads.submit(() -> load.write(writer, nodes, own)));
+      Collections.rotate(nodes, w);
+      load.add(ClientOptions.of(nodes), () -> DEADLINES.get(own.nextInt(DEADLINES.size())));
     }
     return load;
   }
 
-  private Void write(int writer, List<URI> nodes, SplittableRandom random)
+  /**
+   * Starts writers that pause between requests and repeat each until it is answered, as Prometheus
+   * does.
+   */
+  static WriteLoad startRetrying(List<ClientOptions> writers, Ledger ledger) {
+    WriteLoad load = new WriteLoad(ledger, SENDERS_PAUSE);
+    writers.forEach(options -> load.add(options, () -> RETRIES_MAX));
+    return load;
+  }
+
+  private void add(ClientOptions options, Supplier<Duration> deadlines) {
+    int writer = writers.size();
+    writers.add(threads.submit(() -> write(writer, options, deadlines)));
+  }
+
+  private Void write(int writer, ClientOptions options, Supplier<Duration> deadlines)
       throws InterruptedException {
-    try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(nodes))) {
+    try (RaftTsdbClient client = new RaftTsdbClient(options)) {
       long lastMs = 0;
-      for (int number = 0; !stopped; number++) {
+      for (int number = 0; !stopped.await(pause.toMillis(), TimeUnit.MILLISECONDS); number++) {
         lastMs = Math.max(lastMs + 1, clock.millis());
-        Duration deadline = DEADLINES.get(random.nextInt(DEADLINES.size()));
         RemoteWriteRequest request = RemoteWriteRequest.of(ledger.request(writer, number, lastMs));
-        WriteOutcome outcome = client.write(request, deadline);
+        WriteOutcome outcome = client.write(request, deadlines.get());
         ledger.add(new Ledger.Entry(writer, number, lastMs, outcome));
       }
     }
@@ -85,7 +110,7 @@ final class WriteLoad implements AutoCloseable {
 
   /** Stops the writers after their present request. */
   Ledger stop() throws Exception {
-    stopped = true;
+    stopped.countDown();
     for (Future<?> writer : writers) {
       writer.get();
     }
@@ -94,7 +119,7 @@ final class WriteLoad implements AutoCloseable {
 
   @Override
   public void close() {
-    stopped = true;
+    stopped.countDown();
     threads.shutdownNow();
   }
 }
