@@ -4,10 +4,12 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,8 +42,13 @@ final class Pipeline implements AutoCloseable {
   Pipeline(boolean isLarge) {
     threads =
         isLarge && threadCount > 1
-            ? Executors.newFixedThreadPool(
-                threadCount, Thread.ofPlatform().name("head-loader-", 0).daemon().factory())
+            ? new ThreadPoolExecutor(
+                threadCount,
+                threadCount,
+                0,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(threadCount + 2), // all that submit lets in
+                Thread.ofPlatform().name("head-loader-", 0).daemon().factory())
             : null;
   }
 
