@@ -13,10 +13,28 @@ final class DiskForecast {
 
   private static final int READINGS_MIN = 6;
 
+  /** The last five minutes count only if they fill the disk within so many days. */
+  private static final double SUDDEN_DAYS = 0.25;
+
+  private static final int SUDDEN_READINGS = 30;
+
   private DiskForecast() {}
 
+  /** From the readings at every {@link NodeVitals#STEP} and those at every hour. */
+  static OptionalDouble daysLeft(List<Long> recent, List<Long> hourly, long roomBytes) {
+    // Less than five minutes would take what a node writes while it starts for a trend.
+    if (recent.size() >= SUDDEN_READINGS) {
+      List<Long> lately = recent.subList(recent.size() - SUDDEN_READINGS, recent.size());
+      OptionalDouble days = byTrend(lately, NodeVitals.STEP, roomBytes);
+      if (days.orElse(SUDDEN_DAYS) < SUDDEN_DAYS) {
+        return days;
+      }
+    }
+    return byTrend(hourly, Duration.ofHours(1), roomBytes);
+  }
+
   /** From readings at equal steps, oldest first; empty unless they fall. */
-  static OptionalDouble daysLeft(List<Long> freeBytes, Duration step, long roomBytes) {
+  static OptionalDouble byTrend(List<Long> freeBytes, Duration step, long roomBytes) {
     if (freeBytes.size() < READINGS_MIN) {
       return OptionalDouble.empty();
     }

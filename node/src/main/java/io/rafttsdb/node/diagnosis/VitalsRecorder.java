@@ -51,11 +51,6 @@ public final class VitalsRecorder implements AutoCloseable {
   /** A week of hourly readings. */
   private static final int HOURS_MAX = 168;
 
-  /** The last five minutes count only if they fill the disk within so many days. */
-  private static final double SUDDEN_DAYS = 0.25;
-
-  private static final int SUDDEN_POINTS = 30;
-
   private final String node;
   private final ShardTable table;
   private final Senders senders;
@@ -264,18 +259,11 @@ public final class VitalsRecorder implements AutoCloseable {
   }
 
   private @Nullable Double daysLeft() {
-    long roomBytes = disk.state().roomBytes();
-    List<Long> lately =
-        points.stream()
-            .skip(Math.max(0, points.size() - SUDDEN_POINTS))
-            .map(Point::freeBytes)
-            .toList();
-    OptionalDouble days = DiskForecast.daysLeft(lately, NodeVitals.STEP, roomBytes);
-    if (days.orElse(SUDDEN_DAYS) >= SUDDEN_DAYS) {
-      days =
-          DiskForecast.daysLeft(
-              List.copyOf(hourlyFreeBytes), NodeVitals.STEP.multipliedBy(POINTS_MAX), roomBytes);
-    }
+    OptionalDouble days =
+        DiskForecast.daysLeft(
+            points.stream().map(Point::freeBytes).toList(),
+            List.copyOf(hourlyFreeBytes),
+            disk.state().roomBytes());
     return days.isPresent() ? days.getAsDouble() : null;
   }
 
