@@ -39,6 +39,9 @@ public record OverlapPacing(Set<Ulid> cuts, long nowMs) {
   /** A merge of part of a run gives a block that is this many times its largest source. */
   private static final int GROWTH_MIN = 8;
 
+  /** So many blocks need only double their largest: those of mixed sizes would pile up. */
+  private static final int CROWD_BLOCKS = 32;
+
   /** The wait for each time that the largest block is as large as the others together. */
   private static final Duration WAIT_UNIT = Duration.ofMinutes(10);
 
@@ -82,7 +85,8 @@ public record OverlapPacing(Set<Ulid> cuts, long nowMs) {
       for (int i = from; i < run.size(); i++) {
         largestBytes = Math.max(largestBytes, run.get(i).sizeBytes());
         totalBytes += run.get(i).sizeBytes();
-        end = totalBytes >= GROWTH_MIN * largestBytes ? i + 1 : end;
+        int growth = i - from + 1 >= CROWD_BLOCKS ? 2 : GROWTH_MIN;
+        end = totalBytes >= growth * largestBytes ? i + 1 : end;
       }
       if (end > from) {
         return run.subList(from, end);

@@ -45,17 +45,27 @@ class OverlapPacingTest {
     assertThat(mergedBytes).isLessThan(MIB * tenants * (tenants == 200 ? 4 : 5));
   }
 
-  @SeededTest(20)
+  @SeededTest(value = 20, regressions = 269162183)
   void tenantsOfAnySizeLeaveFewBlocks(long seed) {
+    importTenantsOfAnySize(200, seed);
+    assertThat(mergedBytes).isLessThan(5 * manifest.getFirst().sizeBytes());
+  }
+
+  @SeededTest(3)
+  void tenTimesTheTenantsLeaveNoMoreBlocks(long seed) {
+    importTenantsOfAnySize(2000, seed);
+    assertThat(mergedBytes).isLessThan(7 * manifest.getFirst().sizeBytes());
+  }
+
+  private void importTenantsOfAnySize(int tenants, long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    for (int tenant = 0; tenant < 200; tenant++) {
+    for (int tenant = 0; tenant < tenants; tenant++) {
       enter((long) (MIB * Math.exp(random.nextGaussian())));
       pass(Duration.ofMinutes(random.nextInt(10)));
     }
     assertThat(blocksMax).isLessThan(60);
     pass(Duration.ofDays(1));
     assertThat(manifest).hasSize(1);
-    assertThat(mergedBytes).isLessThan(5 * manifest.getFirst().sizeBytes());
   }
 
   @ParameterizedTest
