@@ -25,6 +25,11 @@ record Agreement(boolean agrees, Set<Known> by) {
      * Java's logarithms and powers: the counts of all but equal numbers must be the same.
      */
     DIGITS_IN_LABELS,
+    /**
+     * To Prometheus's sort_by_label a missing label is neither before nor after a value: the series
+     * that have the labels must be in the order that it gives them alone.
+     */
+    MISSING_SORT_LABEL,
     /** Which of several duplicate series an error names depends on the order of the series. */
     SERIES_IN_ERROR,
     /** In timestamp(), Prometheus ignores the offset beside a fixed time for the lookback. */

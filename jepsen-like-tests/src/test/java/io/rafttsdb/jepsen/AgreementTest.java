@@ -189,6 +189,18 @@ class AgreementTest {
   }
 
   @Test
+  void aSeriesWithoutTheSortedLabelExcusesOnlyItsOwnPlace() {
+    Object one = sample(A, "1");
+    Object two = sample(B, "2");
+    Object none = sample(Map.of(), "3");
+    answers.put("sort_by_label((g) unless on (a) vector(1), \"a\") at 1.000", vector(one, two));
+    String query = "sort_by_label(g, \"a\")";
+    assertThat(agreeAtOnce(query, vector(two, none, one), vector(none, one, two))).isTrue();
+    assertThat(agreeAtOnce(query, vector(two, none, one), vector(none, two, one))).isFalse();
+    assertThat(agreeAtOnce(query, vector(two, one), vector(one, two))).isFalse();
+  }
+
+  @Test
   void anErrorAnotherTypeOrALostWarningDisagrees() {
     assertThat(agreeAtOnce("rate(nh[1m])", vector(), error("a defect"))).isFalse();
     assertThat(agreeAtOnce("g", vector(), result("matrix", List.of()))).isFalse();

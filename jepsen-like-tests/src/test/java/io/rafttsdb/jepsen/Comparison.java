@@ -236,9 +236,22 @@ final class Comparison {
     return switch (call.function()) {
       case "sort", "sort_desc" -> ApiAnswer.isLike(values(theirs), values(ours));
       case "sort_by_label", "sort_by_label_desc" ->
-          ApiAnswer.isLike(theirs.series(), ours.series());
+          ApiAnswer.isLike(theirs.series(), ours.series())
+              || needs(Known.MISSING_SORT_LABEL, orderOfThoseWithAllLabels(call, ours));
       default -> true;
     };
+  }
+
+  private boolean orderOfThoseWithAllLabels(Expr.Call sort, ApiAnswer ours) {
+    List<String> names =
+        sort.arguments().stream().skip(1).map(name -> ((Expr.StringLiteral) name).value()).toList();
+    ApiAnswer complete = ours.where(labels -> labels.keySet().containsAll(names));
+    StringBuilder query = new StringBuilder(sort.function());
+    query.append("((").append(Printer.print(sort.arguments().getFirst())).append(')');
+    names.forEach(name -> query.append(" unless on (" + name + ") vector(1)"));
+    names.forEach(name -> query.append(", \"" + name + '"'));
+    return complete.series().size() < ours.series().size()
+        && ApiAnswer.isLike(askInstead(query + ")").series(), complete.series());
   }
 
   private boolean steps(ApiAnswer theirs, ApiAnswer ours) {
