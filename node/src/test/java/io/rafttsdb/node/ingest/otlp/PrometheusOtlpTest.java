@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * The same OTLP requests sent to a real Prometheus and to a node give the same series and samples.
  * Needs a Prometheus 3.5 that takes OTLP; Debian's takes none, and the test is skipped with it.
+ * Prometheus 3.12 treats empty attributes differently, and fails it.
  */
 @Integration
 final class PrometheusOtlpTest {
