@@ -44,6 +44,8 @@
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Most tests are over before the optimizing compiler pays. For others: -Dtest.jit=-XX:+TieredCompilation -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
+    <!-- As in the launcher: docs/adr/0032-jvm-options.md. -->
+    <test.jit.workaround>-XX:+UnlockDiagnosticVMOptions -XX:-ReduceAllocationMerges</test.jit.workaround>
     <!-- A test run with -Dtest=X in a module without X is no failure. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <!-- The same on every file system; it happens to begin the long cluster tests early. -->
@@ -434,7 +436,7 @@
         <version>3.6.1</version>
         <configuration>
           <!-- With the default MetaspaceSize, loading a node's classes causes several full collections. -->
-          <argLine>@{argLine} -ea -Xmx1g -XX:MetaspaceSize=256m -XX:+UseSerialGC ${test.jit} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
+          <argLine>@{argLine} -ea -Xmx1g -XX:MetaspaceSize=256m -XX:+UseSerialGC ${test.jit} ${test.jit.workaround} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
           <forkCount>${test.forks}</forkCount>
           <excludedGroups>${test.excludedTags}</excludedGroups>
           <systemPropertyVariables>

@@ -94,6 +94,8 @@ final class FuzzRun {
         "-Xmx" + HEAP_MIB + "m",
         "-XX:+UseSerialGC",
         "-XX:-OmitStackTraceInFastThrow", // Jazzer tells findings apart by their stack traces
+        "-XX:+UnlockDiagnosticVMOptions",
+        "-XX:-ReduceAllocationMerges", // as in the launcher
         "-XX:+EnableDynamicAgentLoading",
         "--enable-native-access=ALL-UNNAMED",
         "--sun-misc-unsafe-memory-access=allow",

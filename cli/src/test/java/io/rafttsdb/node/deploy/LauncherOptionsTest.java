@@ -7,13 +7,14 @@ import io.rafttsdb.testing.Integration;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The launcher's choice of collector and heap, on one processor as in a small container. */
+/** The launcher's options for the JVM, on one processor as in a small container. */
 @Integration
-final class LauncherCollectorTest {
+final class LauncherOptionsTest {
 
   @TempDir Path directory;
 
@@ -27,7 +28,7 @@ final class LauncherCollectorTest {
     "JDK_JAVA_OPTIONS, -XX:+UseParallelGC, Parallel",
     "_JAVA_OPTIONS, -XX:+UseSerialGC, Serial"
   })
-  void itIsG1UnlessTheUserNamesAnother(String variable, String value, String collector)
+  void theCollectorIsG1UnlessTheUserNamesAnother(String variable, String value, String collector)
       throws Exception {
     assertThat(launch(variable, value))
         .contains("Using " + collector)
@@ -41,6 +42,12 @@ final class LauncherCollectorTest {
     assertThat(launch("RAFT_TSDB_JAVA_OPTS", "-XX:MaxRAM=128g -XX:+PrintFlagsFinal " + heap))
         .containsPattern(" UseCompressedOops += " + isCompressed)
         .doesNotContain("VM warning");
+  }
+
+  @Test
+  void theOptimizationThatMiscompilesIsOff() throws Exception {
+    assertThat(launch("RAFT_TSDB_JAVA_OPTS", "-XX:+PrintFlagsFinal"))
+        .containsPattern(" ReduceAllocationMerges += false");
   }
 
   private String launch(String variable, String value) throws Exception {
