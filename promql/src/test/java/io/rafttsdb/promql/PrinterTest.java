@@ -76,6 +76,8 @@ class PrinterTest {
         "avg_over_time((a)[1h:30s] offset 10m) | avg_over_time((a)[1h:30s] offset 10m)",
         "1e3 + 0x1F + .5 + 1_000 + 017 | 1000 + 31 + 0.5 + 1000 + 15",
         "Inf - NaN + 5m | +Inf - NaN + 5m",
+        "inf^inf^inf | Inf ^ Inf ^ +Inf",
+        "+inf^2 | +Inf ^ 2",
         "x # comment | x",
         "a</on(x)b>/2 | a </ on (x) b >/ 2",
         "a-fill(0)b*on(x)group_left fill_left(1)fill_right(-5m)c | a - fill (0) b * on (x)"

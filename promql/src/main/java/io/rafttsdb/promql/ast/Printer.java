@@ -231,7 +231,13 @@ public final class Printer {
   }
 
   private void binary(Binary binary) {
-    expr(binary.left());
+    if (binary.op() == BinaryOp.POWER
+        && binary.left() instanceof NumberLiteral base
+        && base.value() == Double.POSITIVE_INFINITY) {
+      out.append("Inf"); // a sign would belong to the whole power
+    } else {
+      expr(binary.left());
+    }
     out.append(' ').append(binary.op().symbol());
     if (binary.returnBool()) {
       out.append(" bool");
