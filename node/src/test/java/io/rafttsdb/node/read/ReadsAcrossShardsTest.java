@@ -83,13 +83,18 @@ final class ReadsAcrossShardsTest {
   /** Needs several MiB where the shard is, and next to nothing on the node that is asked. */
   private static final String LARGE = "count(count_over_time(m{id='é0'}[50m:10ms]))";
 
+  private static final String STALE_COUNT = INSTANT + encode("count(m)") + "&consistency=stale";
+
+  /** A stale answer has it for a moment when a shard is new, or changes its leader. */
+  private static final String AGE_WARNING = ",\"warnings\":\\[(\"this answer may be [^\"]*\",?)+]";
+
   /** Their answers depend on neither the shards nor later writes. */
   private static final List<String> READS =
       List.of(
           INSTANT + STORED + encode("[1h]"),
           INSTANT + encode("m[7m] offset 21m"),
-          INSTANT + encode("count(m)") + "&consistency=stale",
-          INSTANT + encode("count(m)") + "&consistency=stale&max_staleness=1s",
+          STALE_COUNT,
+          STALE_COUNT + "&max_staleness=1s",
           RANGE + encode("rate(m[5m]) / m"),
           RANGE + encode("sum by (tenant) (m)"),
           RANGE + encode("resets(h[5m])"),
@@ -203,7 +208,8 @@ final class ReadsAcrossShardsTest {
   private static List<String> answers(int node, String user) throws Exception {
     List<String> answers = new ArrayList<>();
     for (String path : READS) {
-      answers.add(ok(node, path, "Authorization", "Bearer " + user).body());
+      String body = ok(node, path, "Authorization", "Bearer " + user).body();
+      answers.add(path.startsWith(STALE_COUNT) ? body.replaceFirst(AGE_WARNING, "") : body);
     }
     answers.add(remoteRead(node, user, 0, "m"));
     return answers;
@@ -268,6 +274,11 @@ final class ReadsAcrossShardsTest {
   private static void assertRemoteEqualsLocal() throws Exception {
     assertSameAnswers(answers(LOCAL, admin), unsplit);
     assertSameAnswers(answers(REMOTE, admin), unsplit);
+    for (int node : List.of(LOCAL, REMOTE)) {
+      await("no copy is behind")
+          .atMost(LIMIT)
+          .untilAsserted(() -> assertThat(ok(node, STALE_COUNT).body()).doesNotContain("warnings"));
+    }
     List<String> restricted = answers(REMOTE, tenant);
     assertSameAnswers(restricted, answers(LOCAL, tenant));
     assertThat(restricted.toString()).contains("\"t1\"").doesNotContain("\"t2\"");
