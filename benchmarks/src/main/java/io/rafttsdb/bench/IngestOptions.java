@@ -41,9 +41,7 @@ record IngestOptions(
         new Contender.RaftTsdb(
             1, /* isBaseline= */ false, BlockEncoding.DENSE, 1, /* hasTenants= */ false),
         new Contender.RaftTsdb(
-            3, /* isBaseline= */ false, BlockEncoding.PROMETHEUS, 6, /* hasTenants= */ false),
-        new Contender.RaftTsdb(
-            3, /* isBaseline= */ false, BlockEncoding.PROMETHEUS, 1, /* hasTenants= */ true));
+            3, /* isBaseline= */ false, BlockEncoding.PROMETHEUS, 6, /* hasTenants= */ false));
   }
 
   static IngestOptions parse(String[] arguments) {
