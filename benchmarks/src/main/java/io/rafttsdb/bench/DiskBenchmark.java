@@ -142,9 +142,7 @@ final class DiskBenchmark {
     }
     checkSamples(set, node.url().resolve("/"), added.getFirst().getLong("maxTimeMs"));
     Path block =
-        node.data()
-            .resolve("node1/data/shard-0/blocks")
-            .resolve(added.getFirst().getString("ulid"));
+        node.data().resolve("node1/shard-0/blocks").resolve(added.getFirst().getString("ulid"));
     return new Size(bytes(block, _ -> true), Files.size(block.resolve("index")));
   }
 
