@@ -416,12 +416,15 @@ public final class ShardReplica {
     LifeCycle.State lifecycle = info.getLifeCycleState();
     boolean running = lifecycle == LifeCycle.State.RUNNING;
     String reason = reason(running);
+    long applied = storage.publishedIndex(); // first, so that it can't overtake the commit index
     return new ReplicaStatus(
         running ? ReplicaStatus.Role.of(info.getCurrentRole()) : ReplicaStatus.Role.NONE,
         info.getCurrentTerm(),
         leader(),
-        running ? division.getRaftLog().getLastCommittedIndex() : -1,
-        storage.publishedIndex(),
+        // Ratis learns its commit index from a leader, but the replay goes up to the mark.
+        Math.max(
+            prepared.mark.index(), running ? division.getRaftLog().getLastCommittedIndex() : -1),
+        applied,
         storage.snapshots().newest().map(LogPosition::index).orElse(-1L),
         reason.isEmpty(),
         reason,

@@ -35,7 +35,9 @@ class LogReplayTest {
         new LocalDisk().delete(cluster.directory(i).resolve("snapshots"));
       }
 
+      long committed = CommitMark.read(cluster.directory(0)).orElseThrow().index();
       ShardReplica alone = cluster.start(0);
+      assertThat(alone.status().commitIndex()).as("how far the replay goes").isEqualTo(committed);
       await().atMost(PATIENCE).until(() -> samples(alone) == WRITES);
       assertThat(alone.leader()).isNull();
 

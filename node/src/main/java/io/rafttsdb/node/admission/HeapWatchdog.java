@@ -73,7 +73,9 @@ public final class HeapWatchdog implements AutoCloseable {
     if (now.isOver) {
       return true;
     }
-    if (use.afterCollection() < FULL) {
+    // A collection may leave garbage of the replay in the old generation.
+    boolean fits = now.headBytes > 0 && HeapPlan.heapBytesFor(now.headBytes) <= heapBytes;
+    if (fits || use.afterCollection() < FULL) {
       return false;
     }
     tooSmall.accept(message(now));

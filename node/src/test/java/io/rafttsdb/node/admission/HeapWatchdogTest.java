@@ -33,6 +33,12 @@ final class HeapWatchdogTest {
   }
 
   @Test
+  void garbageBesideAHeadThatFitsDoesNotRefuseTheStart() {
+    assertThat(look(0.95, new Progress(60 * MIB, 0.8, false))).isFalse();
+    assertThat(told).isEmpty();
+  }
+
+  @Test
   void aHeapWithRoomIsWatchedUntilAllIsLoaded() {
     assertThat(look(0.8, new Progress(120 * MIB, 0.8, false))).isFalse();
     assertThat(look(0.95, new Progress(120 * MIB, 1, true))).isTrue();
