@@ -1,13 +1,17 @@
 package io.rafttsdb.node.admission;
 
+import com.sun.management.GarbageCollectorMXBean;
+import com.sun.management.GcInfo;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import java.lang.management.ManagementFactory;
-import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -18,6 +22,10 @@ public final class HeapWatchdog implements AutoCloseable {
 
   /** Above this share after a collection, collections follow ever faster. */
   private static final double FULL = 0.92;
+
+  /** Of G1, Serial and Parallel. The concurrent collectors have none. */
+  private static final Set<String> FULL_COLLECTORS =
+      Set.of("G1 Old Generation", "MarkSweepCompact", "PS MarkSweep");
 
   private static final Duration PAUSE = Duration.ofMillis(50);
 
@@ -46,8 +54,10 @@ public final class HeapWatchdog implements AutoCloseable {
       for (ShardReplica each : shards) {
         ReplicaStatus status = each.status();
         headBytes += each.storage().memoryBytes();
-        double committed = Math.max(1, status.commitIndex());
-        part = Math.min(part, Math.max(0, status.appliedIndex()) / committed);
+        if (!each.hasCaughtUp()) { // under writes, apply is always a little behind
+          double committed = Math.max(1, status.commitIndex());
+          part = Math.min(part, Math.max(0, status.appliedIndex()) / committed);
+        }
       }
       return new Progress(headBytes, part, !shards.isEmpty() && part >= 1);
     }
@@ -73,9 +83,7 @@ public final class HeapWatchdog implements AutoCloseable {
     if (now.isOver) {
       return true;
     }
-    // A collection may leave garbage of the replay in the old generation.
-    boolean fits = now.headBytes > 0 && HeapPlan.heapBytesFor(now.headBytes) <= heapBytes;
-    if (fits || use.afterCollection() < FULL) {
+    if (use.afterCollection() < FULL) {
       return false;
     }
     tooSmall.accept(message(now));
@@ -106,27 +114,37 @@ public final class HeapWatchdog implements AutoCloseable {
     closed.countDown();
   }
 
-  /** The share of the heap that was live after the last collection. */
+  /** The share of the heap that was live after the last full collection; 0 before the first. */
   @FunctionalInterface
   public interface HeapUse {
 
     double afterCollection();
 
-    /** Measures the old generation: the young one has no such figure. */
+    /** Other collections leave garbage, and so would refuse a node whose data fits. */
     static HeapUse ofThisProcess() {
-      List<MemoryPoolMXBean> old =
-          ManagementFactory.getMemoryPoolMXBeans().stream()
-              .filter(pool -> pool.getType() == MemoryType.HEAP)
-              .filter(MemoryPoolMXBean::isCollectionUsageThresholdSupported)
-              .filter(pool -> !pool.getName().matches(".*(Eden|Survivor).*"))
+      List<GarbageCollectorMXBean> full =
+          ManagementFactory.getPlatformMXBeans(GarbageCollectorMXBean.class).stream()
+              .filter(each -> FULL_COLLECTORS.contains(each.getName()))
               .toList();
-      return () -> old.stream().mapToDouble(HeapUse::part).max().orElse(0);
+      return () ->
+          full.stream()
+              .map(GarbageCollectorMXBean::getLastGcInfo)
+              .filter(Objects::nonNull)
+              .mapToDouble(HeapUse::part)
+              .max()
+              .orElse(0);
     }
 
-    private static double part(MemoryPoolMXBean pool) {
-      MemoryUsage usage = pool.getCollectionUsage();
-      long max = usage == null || usage.getMax() <= 0 ? Long.MAX_VALUE : usage.getMax();
-      return usage == null ? 0 : (double) usage.getUsed() / max;
+    private static double part(GcInfo collection) {
+      Map<String, MemoryUsage> after = collection.getMemoryUsageAfterGc();
+      long liveBytes =
+          ManagementFactory.getMemoryPoolMXBeans().stream()
+              .filter(pool -> pool.getType() == MemoryType.HEAP)
+              .map(pool -> after.get(pool.getName()))
+              .filter(Objects::nonNull)
+              .mapToLong(MemoryUsage::getUsed)
+              .sum();
+      return (double) liveBytes / Runtime.getRuntime().maxMemory();
     }
   }
 }

@@ -2,7 +2,9 @@ package io.rafttsdb.node.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.admission.HeapWatchdog.HeapUse;
 import io.rafttsdb.node.admission.HeapWatchdog.Progress;
+import java.lang.ref.Reference;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -33,9 +35,16 @@ final class HeapWatchdogTest {
   }
 
   @Test
-  void garbageBesideAHeadThatFitsDoesNotRefuseTheStart() {
-    assertThat(look(0.95, new Progress(60 * MIB, 0.8, false))).isFalse();
-    assertThat(told).isEmpty();
+  void aFullCollectionShowsWhatIsLive() {
+    HeapUse use = HeapUse.ofThisProcess();
+    byte[] live = new byte[(int) (32 * MIB)];
+    try {
+      System.gc();
+    } finally {
+      Reference.reachabilityFence(live);
+    }
+    assertThat(use.afterCollection())
+        .isStrictlyBetween((double) live.length / Runtime.getRuntime().maxMemory(), 1.0);
   }
 
   @Test
