@@ -78,8 +78,12 @@ public final class Planner {
     } else {
       openRows().stream().filter(survey::isMoving).forEach(this::cancelIfStuck);
       restingRows().forEach(row -> vacate(row, node -> isGone(node, row)));
-      restingRows().forEach(row -> vacate(row, node -> !nodes.containsKey(node)));
-      restingRows().forEach(this::correctCopies);
+      restingRows().stream().filter(this::lacksCopy).forEach(this::addCopy);
+      // A move ends by deleting a working copy, which a shard that lacks one can't spare.
+      restingRows().stream()
+          .filter(row -> !lacksCopy(row))
+          .forEach(row -> vacate(row, node -> !nodes.containsKey(node)));
+      restingRows().forEach(this::dropSurplusCopy);
       if (table.split() == null && !table.goal().isInLastRound()) {
         restingRows().stream().filter(this::mayBalance).forEach(this::spread);
         restingRows().stream()
@@ -218,11 +222,17 @@ public final class Planner {
     return survey.table().replicas();
   }
 
-  private void correctCopies(ShardRow row) {
-    if (row.wanted().size() < copies()) {
-      freeReceiver(row, null, Purpose.REPAIR, row.wanted().size() < SAFE_COPIES)
-          .ifPresent(receiver -> move(row, null, receiver));
-    } else if (row.wanted().size() > copies()) {
+  private boolean lacksCopy(ShardRow row) {
+    return row.wanted().size() < copies();
+  }
+
+  private void addCopy(ShardRow row) {
+    freeReceiver(row, null, Purpose.REPAIR, row.wanted().size() < SAFE_COPIES)
+        .ifPresent(receiver -> move(row, null, receiver));
+  }
+
+  private void dropSurplusCopy(ShardRow row) {
+    if (row.wanted().size() > copies()) {
       String leaving =
           row.wanted().stream()
               .filter(node -> !isCopy(node, row))

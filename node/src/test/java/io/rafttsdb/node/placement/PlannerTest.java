@@ -115,6 +115,17 @@ final class PlannerTest {
   }
 
   @Test
+  void aMissingCopyIsMadeBeforeADrainingOneMoves() {
+    SimulatedCluster twoCopies = new SimulatedCluster(1, 4, 1, 3, 2);
+    twoCopies.table = twoCopies.table.withDraining(List.of(id(0)));
+    assertThat(twoCopies.plan()).isTrue();
+    assertThat(twoCopies.table.rows().getFirst().wanted()).hasSize(3).contains(id(0), id(1));
+    twoCopies.settle();
+    assertThat(twoCopies.table.rows().getFirst().wanted())
+        .containsExactlyInAnyOrder(id(1), id(2), id(3));
+  }
+
+  @Test
   void aDeadNodeWithoutASuccessorDoesNotHoldUpTheRemovalOfAnother() {
     SimulatedCluster five = new SimulatedCluster(1, 5, 2, 5);
     five.down.add(id(0));
@@ -192,7 +203,7 @@ final class PlannerTest {
         .isEqualTo("7 replicas (4480 MiB) left, about 2m41s");
   }
 
-  @SeededTest(15)
+  @SeededTest(value = 15, regressions = 239387857)
   void overlappingChangesEndEvenAndWithAllCopies(long seed) {
     int replicas = List.of(Placement.ALL_NODES, 3, 5).get((int) (seed % 3));
     SimulatedCluster nodes = new SimulatedCluster(seed, 6, 8, replicas);
