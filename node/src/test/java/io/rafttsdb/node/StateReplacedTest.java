@@ -95,7 +95,6 @@ final class StateReplacedTest {
             members = [
           %s]
             storage.path = "%s"
-            storage.snapshot-log-bytes = 64KiB
             storage.free-bytes-margin = 1MiB
             self-monitoring.interval = 1s
           }
