@@ -58,6 +58,8 @@ class DiskTroublesTest {
           .atMost(LIMIT)
           .until(() -> cluster.others(hanging).stream().anyMatch(NodeProcess::isLeader));
       load.awaitAcknowledged(300);
+      assertThat(hanging.get("/api/v1/query?query=count(up)&consistency=stale").statusCode())
+          .isEqualTo(200);
       hanging.awaitNotReady("the disk has stalled");
     } finally {
       disks.thaw(hanging.data());

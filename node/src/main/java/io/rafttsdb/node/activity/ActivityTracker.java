@@ -2,38 +2,42 @@ package io.rafttsdb.node.activity;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
-import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.rafttsdb.node.schedule.LoopFailures;
+import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the running requests and rule groups in a memory-mapped file, and logs at the next start
- * those that never finished. The JVM exits at an OutOfMemoryError without running any more Java
- * code, but the operating system keeps the mapped pages. The format is in docs/format/activity.md.
+ * Keeps the running requests and rule groups in a file, and logs at the next start those that never
+ * finished. The JVM exits at an OutOfMemoryError without running any more Java code, so the file is
+ * written all the time. The format is in docs/format/activity.md.
  *
- * <p>Tracking takes no lock and makes no system call. It is only a diagnostic: a failure here never
- * fails a request or a start. Thread-safe.
+ * <p>Only a thread of its own writes it, so that no request waits for a disk that hangs. It is not
+ * mapped either: a thread that hangs in a page fault stops the whole JVM at the next collection.
+ *
+ * <p>It is only a diagnostic: a failure here never fails a request or a start. Thread-safe.
  */
 public final class ActivityTracker implements AutoCloseable {
 
@@ -56,7 +60,8 @@ public final class ActivityTracker implements AutoCloseable {
   /** Longer descriptions are truncated. */
   public static final int TEXT_BYTES_MAX = CELL_BYTES - TEXT;
 
-  private static final byte[] NO_LENGTH = new byte[Integer.BYTES];
+  /** Work that ends a node sooner than this may be missing from the file. */
+  private static final Duration PAUSE = Duration.ofMillis(50);
 
   /** Work in progress. Close it once, when the work has ended. */
   @FunctionalInterface
@@ -70,15 +75,20 @@ public final class ActivityTracker implements AutoCloseable {
   /** Work that a previous process did not finish. */
   record Unfinished(Instant start, String text) {}
 
-  private record Mapping(Path file, Arena arena, MemorySegment cells) {}
+  private record Work(long startMs, String text) {}
+
+  private record Output(Path file, FileChannel channel) {}
 
   private final InstantSource clock;
   private final AtomicLongArray taken = new AtomicLongArray(CELLS / Long.SIZE);
-  private volatile @Nullable Mapping mapping;
+  private final AtomicReferenceArray<@Nullable Work> running = new AtomicReferenceArray<>(CELLS);
+  private final @Nullable Work[] written = new Work[CELLS]; // owned by the writer
+  private final Rounds writer = new Rounds("activity", this::writeChanges);
+  private volatile @Nullable Output output;
 
-  private ActivityTracker(InstantSource clock, @Nullable Mapping mapping) {
+  private ActivityTracker(InstantSource clock, @Nullable Output output) {
     this.clock = clock;
-    this.mapping = mapping;
+    this.output = output;
   }
 
   /** A tracker that records nothing. */
@@ -96,8 +106,10 @@ public final class ActivityTracker implements AutoCloseable {
           "failed to read what was running before this start from {}: {}", file, FailureText.of(e));
     }
     try {
-      return new ActivityTracker(clock, map(file));
-    } catch (IOException | UnsupportedOperationException e) {
+      ActivityTracker tracker = new ActivityTracker(clock, new Output(file, create(file)));
+      tracker.writer.start(new LoopFailures());
+      return tracker;
+    } catch (IOException e) {
       log.warn(
           "failed to create {}, so running requests are not recorded: {}", file, FailureText.of(e));
       delete(file);
@@ -146,9 +158,9 @@ public final class ActivityTracker implements AutoCloseable {
     return (int) crc.getValue();
   }
 
-  private static Mapping map(Path file) throws IOException {
+  private static FileChannel create(Path file) throws IOException {
     Files.deleteIfExists(file);
-    try (FileChannel channel = FileChannel.open(file, CREATE_NEW, READ, WRITE)) {
+    try (FileChannel channel = FileChannel.open(file, CREATE_NEW, WRITE)) {
       var permissions = Files.getFileAttributeView(file, PosixFileAttributeView.class);
       if (permissions != null) { // it holds the queries of all users
         permissions.setPermissions(PosixFilePermissions.fromString("rw-------"));
@@ -158,26 +170,23 @@ public final class ActivityTracker implements AutoCloseable {
       while (channel.position() < CELLS * CELL_BYTES) {
         channel.write(zeros.clear());
       }
-      Arena arena = Arena.ofShared();
-      return new Mapping(
-          file, arena, channel.map(FileChannel.MapMode.READ_WRITE, 0, CELLS * CELL_BYTES, arena));
     }
+    return FileChannel.open(file, WRITE);
   }
 
   /** Records work until the result is closed. The description is logged: it must hold no secret. */
   public Activity begin(String description) {
-    int cell = mapping == null ? -1 : takeCell();
+    int cell = output == null ? -1 : takeCell();
     if (cell < 0) {
       return Activity.NONE;
     }
-    byte[] text =
-        description.substring(0, Math.min(description.length(), TEXT_BYTES_MAX)).getBytes(UTF_8);
-    int length = Math.min(text.length, TEXT_BYTES_MAX);
-    ByteBuffer entry = ByteBuffer.allocate(TEXT + length);
-    entry.putInt(LENGTH, length).putLong(START, clock.millis()).put(TEXT, text, 0, length);
-    write(cell, entry.putInt(CHECKSUM, checksum(entry.array(), length)).array());
+    running.set(
+        cell,
+        new Work(
+            clock.millis(),
+            description.substring(0, Math.min(description.length(), TEXT_BYTES_MAX))));
     return () -> {
-      write(cell, NO_LENGTH);
+      running.set(cell, null);
       taken.updateAndGet(cell / Long.SIZE, bits -> bits & ~(1L << (cell % Long.SIZE)));
     };
   }
@@ -195,29 +204,54 @@ public final class ActivityTracker implements AutoCloseable {
     return -1;
   }
 
-  private void write(int cell, byte[] bytes) {
-    Mapping present = mapping;
+  private Duration writeChanges() {
+    Output present = output;
     if (present == null) {
-      return;
+      return PAUSE;
     }
     try {
-      MemorySegment.copy(
-          MemorySegment.ofArray(bytes), 0, present.cells, (long) cell * CELL_BYTES, bytes.length);
-    } catch (IllegalStateException e) {
-      // The node was closed meanwhile.
-    } catch (InternalError e) { // how the JVM reports an I/O error in mapped memory
-      log.warn("failed to write {}, so running requests are no longer recorded", present.file);
-      close();
+      for (int cell = 0; cell < CELLS; cell++) {
+        Work work = running.get(cell);
+        if (!Objects.equals(work, written[cell])) {
+          ByteBuffer bytes = work == null ? ByteBuffer.allocate(Integer.BYTES) : encode(work);
+          while (bytes.hasRemaining()) {
+            present.channel.write(bytes, (long) cell * CELL_BYTES + bytes.position());
+          }
+          written[cell] = work;
+        }
+      }
+    } catch (IOException e) {
+      if (!writer.isClosed()) {
+        log.warn(
+            "failed to write {}, so running requests are no longer recorded: {}",
+            present.file,
+            FailureText.of(e));
+        close();
+      }
     }
+    return PAUSE;
+  }
+
+  private static ByteBuffer encode(Work work) {
+    byte[] text = work.text.getBytes(UTF_8);
+    int length = Math.min(text.length, TEXT_BYTES_MAX);
+    ByteBuffer entry = ByteBuffer.allocate(TEXT + length);
+    entry.putInt(LENGTH, length).putLong(START, work.startMs).put(TEXT, text, 0, length);
+    return entry.putInt(CHECKSUM, checksum(entry.array(), length));
   }
 
   /** Deletes the file, since nothing is to be reported after a clean stop. Idempotent. */
   @Override
   public synchronized void close() {
-    Mapping present = mapping;
+    Output present = output;
     if (present != null) {
-      mapping = null;
-      present.arena.close();
+      output = null;
+      writer.close();
+      try {
+        present.channel.close();
+      } catch (IOException e) {
+        log.warn("failed to close {}: {}", present.file, FailureText.of(e));
+      }
       delete(present.file);
     }
   }

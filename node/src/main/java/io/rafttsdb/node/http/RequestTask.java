@@ -517,13 +517,10 @@ final class RequestTask implements Runnable, HttpRequest.Client {
         handled, path, parameters, headers(), segments, body, this, pass.label());
   }
 
-  /** Probes are not recorded, because writing to the mapped file may have to wait for the disk. */
   private void track(String path, Map<String, List<String>> parameters) {
-    if (!Router.isProbe(path)) {
-      String description = RequestSummary.of(method(), path, address(), bodyLength, parameters);
-      activity.close();
-      activity = server.node.activity().begin(description);
-    }
+    String description = RequestSummary.of(method(), path, address(), bodyLength, parameters);
+    activity.close();
+    activity = server.node.activity().begin(description);
   }
 
   private HttpReply handle(Router.Handler handler, HttpRequest request) {

@@ -52,6 +52,10 @@ final class ActivityTrackerTest {
     return ActivityTracker.read(file()).stream().map(Unfinished::text).toList();
   }
 
+  private List<String> awaitUnfinished(int count) {
+    return await().until(this::unfinished, texts -> texts.size() == count);
+  }
+
   @Test
   void onlyUnfinishedWorkIsLeftBehind() throws IOException {
     Activity late;
@@ -60,8 +64,11 @@ final class ActivityTrackerTest {
       late = tracker.begin("sum(\n  größe)");
       first.close();
       Activity _ = tracker.begin("third");
-      assertThat(ActivityTracker.read(file()))
-          .containsExactly(new Unfinished(NOW, "third"), new Unfinished(NOW, "sum(   größe)"));
+      await()
+          .untilAsserted(() ->
+              assertThat(ActivityTracker.read(file()))
+                  .containsExactly(
+                      new Unfinished(NOW, "third"), new Unfinished(NOW, "sum(   größe)")));
     }
     late.close();
     assertThat(directory).isEmptyDirectory();
@@ -74,12 +81,11 @@ final class ActivityTrackerTest {
       for (int i = 0; i <= ActivityTracker.CELLS; i++) {
         all.add(tracker.begin("é".repeat(5000)));
       }
-      assertThat(unfinished())
-          .hasSize(ActivityTracker.CELLS)
+      assertThat(awaitUnfinished(ActivityTracker.CELLS))
           .containsOnly("é".repeat(ActivityTracker.TEXT_BYTES_MAX / 2));
       all.forEach(Activity::close);
       Activity _ = tracker.begin("next");
-      assertThat(unfinished()).containsExactly("next");
+      await().untilAsserted(() -> assertThat(unfinished()).containsExactly("next"));
     }
   }
 
@@ -88,6 +94,7 @@ final class ActivityTrackerTest {
     byte[] left;
     try (ActivityTracker tracker = open()) {
       List.of("damaged", "intact", "cut off").forEach(tracker::begin);
+      assertThat(awaitUnfinished(3)).endsWith("cut off");
       left = Files.readAllBytes(file());
     }
     left[18] ^= 1;
@@ -117,7 +124,9 @@ final class ActivityTrackerTest {
                     HttpReply.streamed(
                         200,
                         HttpReply.TEXT,
-                        out -> out.write(unfinished().toString().getBytes(StandardCharsets.UTF_8))))
+                        out ->
+                            out.write(
+                                awaitUnfinished(1).toString().getBytes(StandardCharsets.UTF_8))))
             .build();
     ConnectionLimiter limiter = new ConnectionLimiter(10, () -> Long.MAX_VALUE);
     try (ActivityTracker tracker = open();
