@@ -374,12 +374,15 @@ public final class Planner {
         continue;
       }
       ReplicaReport.Size size = planner.size(row);
-      Optional<NodeLoad> receiver =
+      int needed = table.replicas() - row.wanted().size() + 1; // missing copies are made first
+      List<NodeLoad> receivers =
           planner.nodes.values().stream()
               .filter(
                   node -> !row.wanted().contains(node.id()) && node.canTake(size, Purpose.REPAIR))
-              .min(EMPTIEST_FIRST);
-      if (receiver.isEmpty()) {
+              .sorted(EMPTIEST_FIRST)
+              .limit(needed)
+              .toList();
+      if (receivers.size() < needed) {
         return Refusal.because(
             "the replica of shard "
                 + row.shard()
@@ -392,7 +395,7 @@ public final class Planner {
                 + SHARDS_PER_NODE_MAX
                 + " shards). Add a node first");
       }
-      receiver.get().receive(size);
+      receivers.forEach(node -> node.receive(size));
     }
     return Optional.empty();
   }

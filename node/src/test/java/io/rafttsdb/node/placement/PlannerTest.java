@@ -126,6 +126,14 @@ final class PlannerTest {
   }
 
   @Test
+  void aDrainIsRefusedIfAMissingCopyNeedsTheOnlyFreeNode() {
+    SimulatedCluster twoCopies = new SimulatedCluster(1, 3, 1, 3, 2);
+    assertThat(Planner.drainRefusal(twoCopies.survey(), member(id(0)))).isPresent();
+    twoCopies.members.add(id(3));
+    assertThat(Planner.drainRefusal(twoCopies.survey(), member(id(0)))).isEmpty();
+  }
+
+  @Test
   void aDeadNodeWithoutASuccessorDoesNotHoldUpTheRemovalOfAnother() {
     SimulatedCluster five = new SimulatedCluster(1, 5, 2, 5);
     five.down.add(id(0));
