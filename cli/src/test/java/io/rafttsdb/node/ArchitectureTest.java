@@ -90,7 +90,7 @@ final class ArchitectureTest {
           layer("client", "wire"),
           layer(BELOW_NODE, "raft", "promql", "client", "protocol"),
           layer("raft.offline", "raft"),
-          layer("node.activity", BELOW_NODE),
+          layer("node.activity", "node.schedule"),
           layer("node.schedule", BELOW_NODE),
           layer("node.text", BELOW_NODE),
           layer("node.yaml", BELOW_NODE),

@@ -56,6 +56,11 @@ final class ActivityTrackerTest {
     return await().until(this::unfinished, texts -> texts.size() == count);
   }
 
+  /** A request is recorded once before its parameters are known. */
+  private String awaitQuery() {
+    return await().until(() -> unfinished().toString(), text -> text.contains("query="));
+  }
+
   @Test
   void onlyUnfinishedWorkIsLeftBehind() throws IOException {
     Activity late;
@@ -124,9 +129,7 @@ final class ActivityTrackerTest {
                     HttpReply.streamed(
                         200,
                         HttpReply.TEXT,
-                        out ->
-                            out.write(
-                                awaitUnfinished(1).toString().getBytes(StandardCharsets.UTF_8))))
+                        out -> out.write(awaitQuery().getBytes(StandardCharsets.UTF_8))))
             .build();
     ConnectionLimiter limiter = new ConnectionLimiter(10, () -> Long.MAX_VALUE);
     try (ActivityTracker tracker = open();
