@@ -446,6 +446,7 @@ public final class Node implements AutoCloseable {
       if (node.security != null) {
         node.security.start(vital, node.transport::reconnect);
       }
+      tracker.start(node.loopFailures);
       node.vitals.start(node.loopFailures);
       node.cpu.start(node.loopFailures);
       node.trimmer.start(node.loopFailures);

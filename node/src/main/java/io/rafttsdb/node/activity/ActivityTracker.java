@@ -106,14 +106,19 @@ public final class ActivityTracker implements AutoCloseable {
           "failed to read what was running before this start from {}: {}", file, FailureText.of(e));
     }
     try {
-      ActivityTracker tracker = new ActivityTracker(clock, new Output(file, create(file)));
-      tracker.writer.start(new LoopFailures());
-      return tracker;
+      return new ActivityTracker(clock, new Output(file, create(file)));
     } catch (IOException e) {
       log.warn(
           "failed to create {}, so running requests are not recorded: {}", file, FailureText.of(e));
       delete(file);
       return disabled();
+    }
+  }
+
+  /** Starts to write the file, if there is one. */
+  public void start(LoopFailures failures) {
+    if (output != null) {
+      writer.start(failures);
     }
   }
 

@@ -14,6 +14,7 @@ import io.rafttsdb.node.http.HttpServer.NodeHooks;
 import io.rafttsdb.node.http.OtherSites;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.TenantCheck;
+import io.rafttsdb.node.schedule.LoopFailures;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -41,7 +42,9 @@ final class ActivityTrackerTest {
   @TempDir Path directory;
 
   private ActivityTracker open() {
-    return ActivityTracker.open(directory, InstantSource.fixed(NOW));
+    ActivityTracker tracker = ActivityTracker.open(directory, InstantSource.fixed(NOW));
+    tracker.start(new LoopFailures());
+    return tracker;
   }
 
   private Path file() {
