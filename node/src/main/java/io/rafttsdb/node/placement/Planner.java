@@ -390,8 +390,8 @@ public final class Planner {
                 + leaving.name()
                 + " has nowhere to go: each shard needs "
                 + table.replicas()
-                + " copies, and every other node has one already, is unhealthy or draining,"
-                + " or lacks room (disk, Head, or "
+                + " copies, and every other node has one already, must take a missing one,"
+                + " is unhealthy or draining, or lacks room (disk, Head, or "
                 + SHARDS_PER_NODE_MAX
                 + " shards). Add a node first");
       }

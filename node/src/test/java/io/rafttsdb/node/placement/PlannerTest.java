@@ -128,7 +128,8 @@ final class PlannerTest {
   @Test
   void aDrainIsRefusedIfAMissingCopyNeedsTheOnlyFreeNode() {
     SimulatedCluster twoCopies = new SimulatedCluster(1, 3, 1, 3, 2);
-    assertThat(Planner.drainRefusal(twoCopies.survey(), member(id(0)))).isPresent();
+    assertThat(Planner.drainRefusal(twoCopies.survey(), member(id(0))).orElseThrow().reason())
+        .contains("must take a missing one");
     twoCopies.members.add(id(3));
     assertThat(Planner.drainRefusal(twoCopies.survey(), member(id(0)))).isEmpty();
   }
