@@ -1,5 +1,7 @@
 package io.rafttsdb.node.admission;
 
+import static java.util.stream.Collectors.toMap;
+
 import com.sun.management.GarbageCollectorMXBean;
 import com.sun.management.GcInfo;
 import io.rafttsdb.raft.ReplicaStatus;
@@ -120,15 +122,19 @@ public final class HeapWatchdog implements AutoCloseable {
 
     double afterCollection();
 
-    /** Other collections leave garbage, and so would refuse a node whose data fits. */
+    /**
+     * Counts only full collections from now on. Others leave garbage, and an earlier one may be
+     * days old when a node loads its data again to heal: either would refuse data that fits.
+     */
     static HeapUse ofThisProcess() {
-      List<GarbageCollectorMXBean> full =
+      Map<GarbageCollectorMXBean, Long> earlier =
           ManagementFactory.getPlatformMXBeans(GarbageCollectorMXBean.class).stream()
               .filter(each -> FULL_COLLECTORS.contains(each.getName()))
-              .toList();
+              .collect(toMap(each -> each, GarbageCollectorMXBean::getCollectionCount));
       return () ->
-          full.stream()
-              .map(GarbageCollectorMXBean::getLastGcInfo)
+          earlier.entrySet().stream()
+              .filter(each -> each.getKey().getCollectionCount() > each.getValue())
+              .map(each -> each.getKey().getLastGcInfo())
               .filter(Objects::nonNull)
               .mapToDouble(HeapUse::part)
               .max()

@@ -48,6 +48,12 @@ final class HeapWatchdogTest {
   }
 
   @Test
+  void aFullCollectionBeforeTheWatchDoesNotCount() {
+    System.gc();
+    assertThat(HeapUse.ofThisProcess().afterCollection()).isZero();
+  }
+
+  @Test
   void aHeapWithRoomIsWatchedUntilAllIsLoaded() {
     assertThat(look(0.8, new Progress(120 * MIB, 0.8, false))).isFalse();
     assertThat(look(0.95, new Progress(120 * MIB, 1, true))).isTrue();
