@@ -79,14 +79,11 @@ public final class Planner {
       openRows().stream().filter(survey::isMoving).forEach(this::cancelIfStuck);
       restingRows().forEach(row -> vacate(row, node -> isGone(node, row)));
       restingRows().stream().filter(this::lacksCopy).forEach(this::addCopy);
-      // A move ends by deleting a working copy, which a shard that lacks one can't spare.
-      restingRows().stream()
-          .filter(row -> !lacksCopy(row))
-          .forEach(row -> vacate(row, node -> !nodes.containsKey(node)));
+      completeRows().forEach(row -> vacate(row, node -> !nodes.containsKey(node)));
       restingRows().forEach(this::dropSurplusCopy);
       if (table.split() == null && !table.goal().isInLastRound()) {
-        restingRows().stream().filter(this::mayBalance).forEach(this::spread);
-        restingRows().stream()
+        completeRows().stream().filter(this::mayBalance).forEach(this::spread);
+        completeRows().stream()
             .filter(row -> table.policy().balance() && mayBalance(row))
             .sorted(
                 Comparator.<ShardRow>comparingInt(row -> -bestGiver(row).shards())
@@ -113,6 +110,11 @@ public final class Planner {
     return openRows().stream()
         .filter(row -> survey.hasLeader(row) && !survey.isMoving(row))
         .toList();
+  }
+
+  /** A move ends by deleting a working copy, which a shard that lacks one can't spare. */
+  private List<ShardRow> completeRows() {
+    return restingRows().stream().filter(row -> !lacksCopy(row)).toList();
   }
 
   private void followMembers(ShardRow row) {

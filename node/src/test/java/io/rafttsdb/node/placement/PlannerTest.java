@@ -126,6 +126,19 @@ final class PlannerTest {
   }
 
   @Test
+  void aShardThatWaitsForAMissingCopyIsNotBalanced() {
+    SimulatedCluster threeOfFive = new SimulatedCluster(1, 3, 4, 5, 3);
+    threeOfFive.members.addAll(List.of(id(3), id(4)));
+    // All shards wait for n3, which adds a zone; n4 is free, and could relieve n0.
+    threeOfFive.zones.putAll(Map.of(id(0), "a", id(1), "b", id(2), "c", id(3), "d", id(4), "a"));
+    assertThat(threeOfFive.plan()).isTrue();
+    assertThat(threeOfFive.table.rows())
+        .allSatisfy(row -> assertThat(row.wanted()).contains(id(0), id(1), id(2)));
+    threeOfFive.settle();
+    assertThat(threeOfFive.copiesMade).isEqualTo(8);
+  }
+
+  @Test
   void aDrainIsRefusedIfAMissingCopyNeedsTheOnlyFreeNode() {
     SimulatedCluster twoCopies = new SimulatedCluster(1, 3, 1, 3, 2);
     assertThat(Planner.drainRefusal(twoCopies.survey(), member(id(0))).orElseThrow().reason())
