@@ -4,6 +4,6 @@
   </appender>
   <logger name="org.apache.ratis" level="ERROR"/>
   <!-- Tests feed it undecodable entries by the hundred. -->
-  <logger name="io.rafttsdb.raft.CommandApplier" level="OFF"/>
+  <logger name="io.rafttsdb.raft.apply.CommandApplier" level="OFF"/>
   <root level="WARN"><appender-ref ref="OUT"/></root>
 </configuration>

@@ -1,7 +1,6 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.raft.log.DurableFiles;
-import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.Shard;
@@ -11,6 +10,7 @@ import io.rafttsdb.storage.SnapshotTaker.Schedule;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;
@@ -46,7 +46,7 @@ final class BenchShard implements Closeable {
   /** Opens a shard as a starting node does, from its newest snapshot. */
   static Shard open(Path directory) throws IOException {
     return Shard.open(
-        new Shard.Setup(
+        new Shard.Options(
             directory,
             new UUID(0, 0),
             "bench",

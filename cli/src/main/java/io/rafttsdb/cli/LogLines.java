@@ -10,7 +10,7 @@ import ch.qos.logback.core.OutputStreamAppender;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.rafttsdb.node.text.Passwords;
-import io.rafttsdb.raft.ShardLog;
+import io.rafttsdb.raft.schedule.ShardLogContext;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -114,9 +114,9 @@ public final class LogLines extends PatternLayoutEncoder {
       json.writeStringField("level", event.getLevel().toString());
       json.writeStringField("logger", NESTED_CLASS.matcher(event.getLoggerName()).replaceFirst(""));
       json.writeStringField("thread", event.getThreadName());
-      String shard = event.getMDCPropertyMap().get(ShardLog.KEY);
+      String shard = event.getMDCPropertyMap().get(ShardLogContext.KEY);
       if (shard != null) {
-        json.writeStringField(ShardLog.KEY, shard);
+        json.writeStringField(ShardLogContext.KEY, shard);
       }
       json.writeStringField("message", event.getFormattedMessage());
       if (event.getThrowableProxy() != null) {

@@ -13,9 +13,9 @@ import io.rafttsdb.node.bucket.Bucket;
 import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.node.config.BucketAddress;
-import io.rafttsdb.storage.BackupBlock;
-import io.rafttsdb.storage.BackupTurn;
-import io.rafttsdb.storage.BackupTurn.BackupSource;
+import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.LocalSource;
 import io.rafttsdb.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -145,7 +145,7 @@ final class BucketFaultsTest {
       Optional<BackupCopies.Turn> claimed = copies.claim(clusterId);
       try (BackupCopies.Turn turn =
           (claimed.isPresent() ? claimed : copies.claim(clusterId)).orElseThrow()) {
-        var _ = turn.copy(description, new BackupTurn.LocalSource(snapshot), BackupEncoding.STORED);
+        var _ = turn.copy(description, new LocalSource(snapshot), BackupEncoding.STORED);
         copies.prune(clusterId, keep, keepFor);
       }
     }

@@ -3,12 +3,12 @@ package io.rafttsdb.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.backup.BackupDescription;
-import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;

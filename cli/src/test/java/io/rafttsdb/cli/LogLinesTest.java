@@ -7,7 +7,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.rafttsdb.raft.ShardLog;
+import io.rafttsdb.raft.schedule.ShardLogContext;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -98,7 +98,7 @@ final class LogLinesTest {
     LoggingEvent event =
         new LoggingEvent(
             "", context.getLogger("io.rafttsdb.Some$Nested"), Level.WARN, message, failure, null);
-    event.setMDCPropertyMap(Map.of(ShardLog.KEY, "3"));
+    event.setMDCPropertyMap(Map.of(ShardLogContext.KEY, "3"));
     event.setThreadName("a \"thread\"");
     event.setInstant(java.time.Instant.parse("2026-12-22T01:02:03.040Z"));
     return new String(lines.encode(event), UTF_8);

@@ -49,6 +49,7 @@ final class ArchitectureTest {
 
   private static final String ROOT = "io.rafttsdb.";
   private static final String DOOR = ROOT + "storage";
+  private static final String BACKUP = DOOR + ".backup";
   private static final String BELOW_NODE = "the modules below node";
   private static final String WIRE = ROOT + "wire..";
 
@@ -80,13 +81,26 @@ final class ArchitectureTest {
           layer("storage.shard.part", "storage.shard.compact", "storage.head"),
           layer("storage.shard", "storage.shard.part"),
           layer("storage.snapshot", "storage.shard"),
-          layer("storage", "storage.snapshot"),
+          layer("storage.backup", "storage.shard"),
+          layer("storage", "storage.snapshot", "storage.backup"),
           layer("command", "storage.manifest"),
           layer("raft.log", "command"),
           layer("raft.ratis"),
+          layer("raft.fault"),
+          layer("raft.schedule", "raft.fault"),
+          layer("raft.settings", "raft.log"),
+          layer("raft.admission", "command", "storage"),
           layer("raft.check", "raft.log", "storage"),
+          layer("raft.apply", "raft.check"),
           layer("raft.duty", "raft.log", "storage"),
-          layer("raft", "raft.check", "raft.duty", "raft.ratis"),
+          layer(
+              "raft",
+              "raft.admission",
+              "raft.apply",
+              "raft.duty",
+              "raft.ratis",
+              "raft.schedule",
+              "raft.settings"),
           layer("promql", "storage.model"),
           layer("client", "wire"),
           layer(BELOW_NODE, "raft", "promql", "client", "protocol"),
@@ -161,7 +175,8 @@ final class ArchitectureTest {
 
   /** The packages of the storage that other modules may not use. */
   private static final Pattern INTERNAL =
-      Pattern.compile("io\\.rafttsdb\\.storage\\.(?!(regex|model|api|manifest)\\b)[a-z][\\w.]*");
+      Pattern.compile(
+          "io\\.rafttsdb\\.storage\\.(?!(regex|model|api|manifest|backup)\\b)[a-z][\\w.]*");
 
   private static final DescribedPredicate<JavaClass> IS_INTERNAL =
       describe(
@@ -288,7 +303,7 @@ final class ArchitectureTest {
   /** So the other classes of its package are no further doors. Records are values. */
   @ArchTest
   static void onlyTheShardAndItsViewsHandOutTheRestOfItsPackage(JavaClasses classes) {
-    assertThat(publicCodeOfTheDoor(classes))
+    assertThat(publicCodeOf(DOOR, classes))
         .filteredOn(code ->
             !code.getOwner().isRecord()
                 && !code.getOwner().getSimpleName().matches("Shard(Reader|Files)?"))
@@ -298,17 +313,30 @@ final class ArchitectureTest {
         .isEmpty();
   }
 
+  /** Its constructors are public only because {@code ShardFiles} is in another package. */
+  @ArchTest
+  static void onlyTheStorageCreatesTheClassesOfBackups(JavaClasses classes) {
+    assertThat(publicCodeOf(BACKUP, classes))
+        .filteredOn(code -> !code.getOwner().isRecord())
+        .filteredOn(
+            code -> code.isConstructor() || code.getModifiers().contains(JavaModifier.STATIC))
+        .isNotEmpty()
+        .allSatisfy(code ->
+            assertThat(code.getAccessesToSelf())
+                .allMatch(access -> access.getOriginOwner().getName().startsWith(DOOR + ".")));
+  }
+
   @ArchTest
   static void theDoorHandsOutNothingInternal(JavaClasses classes) {
-    assertThat(publicCodeOfTheDoor(classes))
+    assertThat(Stream.of(DOOR, BACKUP).flatMap(name -> publicCodeOf(name, classes).stream()))
         .isNotEmpty()
         .filteredOn(
             code -> code.getReturnType().getAllInvolvedRawTypes().stream().anyMatch(IS_INTERNAL))
         .isEmpty();
   }
 
-  private static List<JavaCodeUnit> publicCodeOfTheDoor(JavaClasses classes) {
-    return classes.getPackage(DOOR).getClasses().stream()
+  private static List<JavaCodeUnit> publicCodeOf(String packageName, JavaClasses classes) {
+    return classes.getPackage(packageName).getClasses().stream()
         .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
         .flatMap(type -> type.getCodeUnits().stream())
         .filter(code -> code.getModifiers().contains(JavaModifier.PUBLIC))

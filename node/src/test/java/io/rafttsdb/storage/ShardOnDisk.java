@@ -10,7 +10,7 @@ public final class ShardOnDisk {
 
   private ShardOnDisk() {}
 
-  public static Shard open(Shard.Setup setup, Disk disk) throws IOException {
+  public static Shard open(Shard.Options setup, Disk disk) throws IOException {
     return new Shard(
         ShardDirectory.open(
             setup,

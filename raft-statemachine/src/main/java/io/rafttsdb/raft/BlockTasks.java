@@ -1,6 +1,8 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.duty.LeaderDuties;
+import io.rafttsdb.raft.schedule.Pace;
+import io.rafttsdb.raft.schedule.PeriodicTask;
 import io.rafttsdb.storage.BlockWork;
 import java.time.Duration;
 import java.util.List;
@@ -21,14 +23,14 @@ final class BlockTasks {
   /** How often to look whether a scrub is due. */
   private static final Duration SCRUB_PAUSE = Duration.ofMinutes(10);
 
-  private final PreparedShard prepared;
+  private final LoadedReplica prepared;
   private final LeaderDuties leaderDuties;
   private final BooleanSupplier isLeader;
   private final List<PeriodicTask> keeping;
   private final PeriodicTask scrubbing;
   private final PeriodicTask leading;
 
-  BlockTasks(PreparedShard prepared, LeaderDuties leaderDuties, BooleanSupplier isLeader) {
+  BlockTasks(LoadedReplica prepared, LeaderDuties leaderDuties, BooleanSupplier isLeader) {
     this.prepared = prepared;
     this.leaderDuties = leaderDuties;
     this.isLeader = isLeader;

@@ -8,6 +8,7 @@ import io.rafttsdb.raft.check.ConsistencyReport.ConsistencyVerdict;
 import io.rafttsdb.raft.check.ConsistencyReport.StateHash;
 import io.rafttsdb.raft.check.StateHashes;
 import io.rafttsdb.raft.duty.UlidSource;
+import io.rafttsdb.raft.schedule.Pace;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import java.time.Duration;
@@ -102,7 +103,7 @@ final class ConsistencyCheck {
   final LongAdder diverged = new LongAdder();
   final LongAdder undecided = new LongAdder();
 
-  ConsistencyCheck(PreparedShard prepared, RaftGroupClient raft, RaftGroupAdmin membership) {
+  ConsistencyCheck(LoadedReplica prepared, RaftGroupClient raft, RaftGroupAdmin membership) {
     Duration interval = prepared.config.limits().checkInterval();
     this.self = prepared.config.self();
     this.hashes = prepared.hashes;

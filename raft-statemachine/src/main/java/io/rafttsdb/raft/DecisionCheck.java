@@ -108,7 +108,7 @@ final class DecisionCheck {
 
   /** {@code isCaughtUp} tells whether the log that was committed at the start is applied. */
   DecisionCheck(
-      PreparedShard prepared,
+      LoadedReplica prepared,
       RaftGroupClient raft,
       RaftGroupAdmin membership,
       ConsistencyCheck healing,

@@ -2,14 +2,15 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.raft.admission.DeleteAdmission;
 import io.rafttsdb.raft.duty.LeaderDuties;
-import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;

@@ -10,6 +10,7 @@ import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.raft.check.ConsistencyReport;
 import io.rafttsdb.raft.duty.Quorum;
+import io.rafttsdb.raft.fault.StallDetector;
 import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.raft.ratis.ReadIndexQuorum;
 import io.rafttsdb.raft.ratis.Silence;
@@ -85,7 +86,7 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
   final Silence reads;
 
   /** The server must be started; {@code mayDoDuties} is the replica's part of {@link #leads}. */
-  RaftGroupClient(RaftServer server, PreparedShard shard, BooleanSupplier mayDoDuties)
+  RaftGroupClient(RaftServer server, LoadedReplica shard, BooleanSupplier mayDoDuties)
       throws IOException {
     this.self = shard.config.self();
     this.peers = shard.setup.reports();

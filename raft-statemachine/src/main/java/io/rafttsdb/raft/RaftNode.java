@@ -2,12 +2,16 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.duty.UlidSource;
+import io.rafttsdb.raft.fault.FatalHandler;
+import io.rafttsdb.raft.fault.ReplicaFaultListener;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.ratis.NativeLibraries;
 import io.rafttsdb.raft.ratis.RatisLibrary;
 import io.rafttsdb.raft.ratis.RatisServer;
 import io.rafttsdb.raft.ratis.RatisThreads;
 import io.rafttsdb.raft.ratis.ReadRounds;
+import io.rafttsdb.raft.schedule.Pace;
+import io.rafttsdb.raft.schedule.PeriodicTask;
 import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
@@ -69,14 +73,14 @@ public final class RaftNode implements AutoCloseable {
   private boolean closed;
 
   private RaftNode(
-      List<PreparedShard> first, UlidSource names, FatalHandler fatal, @Nullable RaftTls tls)
+      List<LoadedReplica> first, UlidSource names, FatalHandler fatal, @Nullable RaftTls tls)
       throws IOException {
     this.names = names;
     this.fatal = fatal;
     this.threads = new RatisThreads(fatal::fatal);
     ReplicaConfig config = first.getFirst().config; // what concerns the server is the same in all
     RaftProperties properties = RatisProperties.of(config, config.directory());
-    if (first.stream().allMatch(PreparedShard::isAlone)) {
+    if (first.stream().allMatch(LoadedReplica::isAlone)) {
       RatisProperties.standAtOnce(properties);
     }
     this.server =
@@ -120,21 +124,21 @@ public final class RaftNode implements AutoCloseable {
    * @throws DirectoryRefused if an operator must intervene
    */
   public static RaftNode start(
-      List<CheckedShard> checked, UlidSource names, FatalHandler fatal, @Nullable RaftTls tls)
+      List<StartupCheck> checked, UlidSource names, FatalHandler fatal, @Nullable RaftTls tls)
       throws IOException, DirectoryRefused {
-    List<ShardSetup> setups = checked.stream().map(shard -> shard.setup).toList();
+    List<ReplicaSetup> setups = checked.stream().map(shard -> shard.setup).toList();
     requireOneNode(setups);
     FatalHandler once = once(fatal);
-    List<PreparedShard> prepared = new ArrayList<>();
+    List<LoadedReplica> prepared = new ArrayList<>();
     try {
-      for (CheckedShard shard : checked) {
-        prepared.add(new PreparedShard(shard, names, once));
+      for (StartupCheck shard : checked) {
+        prepared.add(new LoadedReplica(shard, names, once));
       }
       RaftNode node = new RaftNode(prepared, names, once, tls);
       node.startFirst(prepared);
       return node;
     } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
-      for (PreparedShard shard : prepared) {
+      for (LoadedReplica shard : prepared) {
         closeAfter(e, shard::close);
       }
       throw e;
@@ -150,9 +154,9 @@ public final class RaftNode implements AutoCloseable {
     }
   }
 
-  private static void requireOneNode(List<ShardSetup> setups) {
+  private static void requireOneNode(List<ReplicaSetup> setups) {
     ReplicaConfig first = setups.getFirst().config();
-    for (ShardSetup setup : setups) {
+    for (ReplicaSetup setup : setups) {
       if (!setup.config().self().equals(first.self())
           || !setup.config().listenAddress().equals(first.listenAddress())) {
         throw new IllegalArgumentException(
@@ -176,9 +180,9 @@ public final class RaftNode implements AutoCloseable {
     };
   }
 
-  private synchronized void startFirst(List<PreparedShard> prepared) throws IOException {
+  private synchronized void startFirst(List<LoadedReplica> prepared) throws IOException {
     try {
-      for (PreparedShard shard : prepared) {
+      for (LoadedReplica shard : prepared) {
         addGroup(shard, prepared.size());
       }
       shards.values().forEach(this::startWork);
@@ -188,7 +192,7 @@ public final class RaftNode implements AutoCloseable {
     }
   }
 
-  private ShardReplica addGroup(PreparedShard shard, int replicas) throws IOException {
+  private ShardReplica addGroup(LoadedReplica shard, int replicas) throws IOException {
     shard.localReplicas = replicas;
     shard.applier.afterPlacementChange = () -> watcher.run();
     starting.put(shard.groupId(), shard.machine);
@@ -247,15 +251,15 @@ public final class RaftNode implements AutoCloseable {
    * @return by shard, why a replica did not start
    */
   public synchronized Map<Integer, Throwable> add(
-      List<ShardSetup> setups, Map<Integer, ForkedChild> forked) {
+      List<ReplicaSetup> setups, Map<Integer, ForkedChild> forked) {
     if (closed) {
       throw new IllegalStateException("this node has stopped");
     }
-    Map<Integer, CompletableFuture<PreparedShard>> loading = new TreeMap<>();
+    Map<Integer, CompletableFuture<LoadedReplica>> loading = new TreeMap<>();
     setups.forEach(setup ->
         loading.put(setup.config().shard(), load(setup, forked.get(setup.config().shard()))));
     Map<Integer, Throwable> failures = new TreeMap<>();
-    List<PreparedShard> loaded = new ArrayList<>();
+    List<LoadedReplica> loaded = new ArrayList<>();
     loading.forEach((shard, result) -> {
       try {
         loaded.add(result.join());
@@ -266,7 +270,7 @@ public final class RaftNode implements AutoCloseable {
     loaded.sort(Comparator.comparing(RaftNode::yieldsFirstElection));
     int replicas = shards.size() + loaded.size();
     long loadedNanos = System.nanoTime();
-    for (PreparedShard shard : loaded) {
+    for (LoadedReplica shard : loaded) {
       try {
         if (yieldsFirstElection(shard)) {
           awaitElapsed(HEAD_START, loadedNanos);
@@ -283,11 +287,11 @@ public final class RaftNode implements AutoCloseable {
     return failures;
   }
 
-  private CompletableFuture<PreparedShard> load(ShardSetup setup, @Nullable ForkedChild forked) {
+  private CompletableFuture<LoadedReplica> load(ReplicaSetup setup, @Nullable ForkedChild forked) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            return new PreparedShard(CheckedShard.of(setup), forked, names, fatal);
+            return new LoadedReplica(StartupCheck.of(setup), forked, names, fatal);
           } catch (IOException | DirectoryRefused e) {
             throw new CompletionException(e);
           }
@@ -295,7 +299,7 @@ public final class RaftNode implements AutoCloseable {
         Thread.ofPlatform().name(setup.config().threadName() + "-load").daemon()::start);
   }
 
-  private static boolean yieldsFirstElection(PreparedShard shard) {
+  private static boolean yieldsFirstElection(LoadedReplica shard) {
     ReplicaConfig config = shard.config;
     return shard.log.voters().isEmpty()
         && config.shard() % config.members().size() != config.position();

@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.log.RaftPaths;
 import io.rafttsdb.raft.ratis.ReadIndexQuorum;
 import io.rafttsdb.raft.ratis.ReadIndexRpc;
 import io.rafttsdb.storage.SnapshotTaker;
@@ -78,10 +79,10 @@ public final class RatisProperties {
   }
 
   /** Sets what differs between groups. Ratis reads it when it starts the next one. */
-  static void prepareGroup(RaftProperties properties, PreparedShard shard) {
+  static void prepareGroup(RaftProperties properties, LoadedReplica shard) {
     ReplicaConfig config = shard.config;
     RaftServerConfigKeys.setStorageDir(
-        properties, List.of(PreparedShard.raftDirectory(config.directory()).toFile()));
+        properties, List.of(RaftPaths.raftDirectory(config.directory()).toFile()));
     addLogSizes(properties, config, shard.share());
   }
 

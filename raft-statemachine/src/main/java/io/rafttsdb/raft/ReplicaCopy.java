@@ -4,6 +4,8 @@ import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.raft.log.RaftPaths;
+import io.rafttsdb.raft.settings.ConfiguredSettings;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
@@ -83,7 +85,7 @@ public final class ReplicaCopy {
    * @param isAwaited whether the shard lacks a voter, so that the rate does not apply
    */
   public static void pull(
-      ShardSetup setup,
+      ReplicaSetup setup,
       Member leader,
       long index,
       List<Member> peers,
@@ -96,14 +98,14 @@ public final class ReplicaCopy {
     LogPosition position;
     try (Shard shard =
         Shard.open(
-            PreparedShard.storageSetup(setup, () -> peers, share, isAwaited, Runnable::run))) {
+            LoadedReplica.storageSetup(setup, () -> peers, share, isAwaited, Runnable::run))) {
       if (shard.publishedIndex() < index) {
         shard.pull(setup.source().of(leader), setup.source().of(peers), index + 1).close();
       }
       position = shard.snapshots().newest().orElseThrow();
     }
     Path directory = config.directory();
-    HardState.begin(PreparedShard.logDirectory(directory, config.groupId()), position.term());
+    HardState.begin(RaftPaths.logDirectory(directory, config.groupId()), position.term());
     ConfiguredSettings.OF_OTHERS.after(config.configured()).write(directory);
     new CommitMark(position.term(), position.index()).write(directory);
   }

@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.raft.log.RaftPaths;
 import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
@@ -90,7 +91,7 @@ record ReplicaFork(Shard parent, ReplicaConfig config, Seal seal, List<Member> v
     ForkedChild written =
         fork.write(child, group, directory, voters.stream().map(Member::description).toList());
     LogPosition start = fork.position();
-    HardState.begin(PreparedShard.logDirectory(directory, group), start.term());
+    HardState.begin(RaftPaths.logDirectory(directory, group), start.term());
     new CommitMark(start.term(), start.index()).write(directory);
     return written;
   }

@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.admission.GroupCommit;
 import java.time.Duration;
 
 /**

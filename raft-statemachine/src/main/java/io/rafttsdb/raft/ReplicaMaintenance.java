@@ -1,10 +1,15 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.fault.OpenFiles;
+import io.rafttsdb.raft.fault.ReplicaFaultListener;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.ratis.ForcedIndex;
 import io.rafttsdb.raft.ratis.ListenerTimer;
 import io.rafttsdb.raft.ratis.ReadBarrier;
 import io.rafttsdb.raft.ratis.StrandedCandidate;
+import io.rafttsdb.raft.schedule.Pace;
+import io.rafttsdb.raft.schedule.PeriodicTask;
+import io.rafttsdb.raft.settings.SettingsCopy;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.Settings;
@@ -61,7 +66,7 @@ final class ReplicaMaintenance implements AutoCloseable {
   private volatile boolean dismissed;
 
   ReplicaMaintenance(
-      PreparedShard prepared, RaftGroupClient raft, ReadBarrier barrier, ShardSettings settings) {
+      LoadedReplica prepared, RaftGroupClient raft, ReadBarrier barrier, ShardSettings settings) {
     this.raft = raft;
     this.shard = prepared.storage;
     this.machine = prepared.machine;

@@ -1,6 +1,7 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric.Kind;
+import io.rafttsdb.raft.apply.CommandApplier;
 import io.rafttsdb.raft.check.ScrubRounds;
 import io.rafttsdb.raft.check.StateHashes;
 import io.rafttsdb.raft.duty.LeaderDuties;
@@ -36,7 +37,7 @@ public final class ReplicaMetrics {
   private ReplicaMetrics() {}
 
   static List<ReplicaMetric> of(
-      PreparedShard shard,
+      LoadedReplica shard,
       WriteBatcher batcher,
       LeaderDuties leader,
       ConsistencyCheck check,

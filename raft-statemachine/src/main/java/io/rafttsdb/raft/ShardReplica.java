@@ -4,13 +4,20 @@ import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
+import io.rafttsdb.raft.admission.DeleteAdmission;
+import io.rafttsdb.raft.admission.Urgency;
+import io.rafttsdb.raft.apply.SnapshotRequests;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.duty.RetentionDuty;
 import io.rafttsdb.raft.duty.VersionDuty;
+import io.rafttsdb.raft.fault.ReplicaFaultListener;
+import io.rafttsdb.raft.fault.StallDetector;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.raft.ratis.ForcedIndex;
 import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.raft.ratis.ReadBarrier;
+import io.rafttsdb.raft.schedule.Pace;
+import io.rafttsdb.raft.schedule.PeriodicTask;
 import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.ServedFiles;
@@ -78,7 +85,7 @@ public final class ShardReplica {
       "this node's state has diverged from the majority's, and is being replaced";
 
   private final RaftNode node;
-  private final PreparedShard prepared;
+  private final LoadedReplica prepared;
   private final ReplicaFaultListener fatal;
   private final Shard storage;
   private final RaftGroupClient raft;
@@ -108,7 +115,7 @@ public final class ShardReplica {
   private volatile long lagsUntilNanos = System.nanoTime();
 
   /** The group must be running; {@link #startWork} starts the background threads. */
-  ShardReplica(PreparedShard prepared, RaftServer server, RaftNode node) throws IOException {
+  ShardReplica(LoadedReplica prepared, RaftServer server, RaftNode node) throws IOException {
     ReplicaConfig config = prepared.config;
     this.node = node;
     this.prepared = prepared;
@@ -743,7 +750,7 @@ public final class ShardReplica {
   }
 
   /** For tests that take one step of a repair by hand. */
-  PreparedShard prepared() {
+  LoadedReplica prepared() {
     return prepared;
   }
 

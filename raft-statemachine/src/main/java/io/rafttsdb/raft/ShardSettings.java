@@ -21,14 +21,14 @@ import org.slf4j.LoggerFactory;
 final class ShardSettings {
   private static final Logger LOG = LoggerFactory.getLogger(ShardSettings.class);
 
-  private final PreparedShard prepared;
+  private final LoadedReplica prepared;
   private final Shard storage;
   private final RaftGroupClient raft;
   private final BooleanSupplier mayBegin;
   private final AtomicBoolean proposing = new AtomicBoolean();
   private final AtomicBoolean changing = new AtomicBoolean();
 
-  ShardSettings(PreparedShard prepared, RaftGroupClient raft, BooleanSupplier mayBegin) {
+  ShardSettings(LoadedReplica prepared, RaftGroupClient raft, BooleanSupplier mayBegin) {
     this.prepared = prepared;
     this.storage = prepared.storage;
     this.raft = raft;

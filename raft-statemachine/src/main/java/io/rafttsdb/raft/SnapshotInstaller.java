@@ -1,5 +1,8 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.fault.ReplicaFaultListener;
+import io.rafttsdb.raft.schedule.PeriodicTask;
+import io.rafttsdb.raft.schedule.ShardLogContext;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.FailureText;
@@ -88,7 +91,7 @@ final class SnapshotInstaller {
             .uncaughtExceptionHandler(
                 (failing, error) -> fatal.fatal("receiving a snapshot failed", error))
             .unstarted(() -> {
-              ShardLog.adoptThread(shardNumber);
+              ShardLogContext.adoptThread(shardNumber);
               try {
                 TermIndex last = pull(leader, firstIndex);
                 endPull();

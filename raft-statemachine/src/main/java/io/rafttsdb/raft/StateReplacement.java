@@ -33,7 +33,7 @@ final class StateReplacement {
   private Duration retry = BACK_OFF_MIN;
   private long notBeforeNanos = System.nanoTime();
 
-  StateReplacement(PreparedShard prepared, RaftGroupClient raft) {
+  StateReplacement(LoadedReplica prepared, RaftGroupClient raft) {
     this.storage = prepared.storage;
     this.raft = raft;
     this.installer = prepared.installer;

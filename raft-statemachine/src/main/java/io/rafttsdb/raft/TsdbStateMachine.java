@@ -6,9 +6,15 @@ import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.Stamp;
 import io.rafttsdb.command.UnknownFormat;
-import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
+import io.rafttsdb.raft.apply.AppliedWaits;
+import io.rafttsdb.raft.apply.CommandApplier;
+import io.rafttsdb.raft.apply.CommandApplier.AppliedEntry;
+import io.rafttsdb.raft.apply.LogReplay;
+import io.rafttsdb.raft.apply.SnapshotRequests;
 import io.rafttsdb.raft.check.StampWatch;
+import io.rafttsdb.raft.fault.FatalHandler;
+import io.rafttsdb.raft.fault.ReplicaFaultListener;
 import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.raft.log.FiledMembers;
 import io.rafttsdb.raft.log.HardState;
@@ -16,6 +22,7 @@ import io.rafttsdb.raft.log.LogReserve;
 import io.rafttsdb.raft.ratis.DurableVotes;
 import io.rafttsdb.raft.ratis.ForcedIndex;
 import io.rafttsdb.raft.ratis.ForgottenMembers;
+import io.rafttsdb.raft.schedule.ShardLogContext;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
@@ -164,7 +171,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
 
   @Override
   public void reinitialize() throws IOException {
-    ShardLog.adoptThread(number);
+    ShardLogContext.adoptThread(number);
     getLifeCycle().transition(LifeCycle.State.STARTING);
     endReplay();
     replay = null;
@@ -235,7 +242,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
   }
 
   private void apply(LogEntryProto entry, @Nullable RaftEntry own) {
-    ShardLog.adoptThread(number); // the replay's, or the one that Ratis has for each group
+    ShardLogContext.adoptThread(number); // the replay's, or the one that Ratis has for each group
     long start = System.nanoTime();
     try {
       ByteString bytes = entry.getStateMachineLogEntry().getLogData();
@@ -302,7 +309,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
 
   @Override
   public long takeSnapshot() {
-    ShardLog.adoptThread(number);
+    ShardLogContext.adoptThread(number);
     if (replay != null) {
       return SnapshotTaker.KEEP_LOG; // the replayed state may be ahead of Ratis
     }
@@ -411,7 +418,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
 
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
-    try (var _ = ShardLog.during(number)) {
+    try (var _ = ShardLogContext.during(number)) {
       fatal.logFailed(cause);
     }
   }

@@ -35,9 +35,9 @@ class InterruptedInstallTest {
       leader.prepared().storage.snapshots().request(index);
       await().atMost(PATIENCE).until(() -> leader.status().snapshotIndex() >= index);
 
-      PreparedShard stopped =
-          new PreparedShard(
-              CheckedShard.of(cluster.setup(behind)), TestCluster.names(), (reason, cause) -> {});
+      LoadedReplica stopped =
+          new LoadedReplica(
+              StartupCheck.of(cluster.setup(behind)), TestCluster.names(), (reason, cause) -> {});
       RemoteShard remote = new PeersInProcess(_ -> leader.servedFiles()).of(leader.self());
       stopped.storage.pull(remote, List.of(remote), 0).close();
       stopped.close();

@@ -5,6 +5,7 @@ import static io.rafttsdb.raft.TestCluster.samples;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.raft.admission.GroupCommit;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
 import io.rafttsdb.raft.log.DirectoryRefused.LossNotAccepted;

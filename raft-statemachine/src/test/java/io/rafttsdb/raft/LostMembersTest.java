@@ -195,7 +195,7 @@ class LostMembersTest {
   }
 
   private void assertRefused(int node) {
-    assertThatThrownBy(() -> CheckedShard.of(cluster.setup(node)))
+    assertThatThrownBy(() -> StartupCheck.of(cluster.setup(node)))
         .hasMessageContainingAll("the file of members", "replace-node");
   }
 

@@ -5,12 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.UnknownFormat;
+import io.rafttsdb.raft.apply.CommandApplier;
 import io.rafttsdb.raft.log.ReadableLog;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardInspection;
+import io.rafttsdb.storage.ShardInspection.Origin;
 import io.rafttsdb.storage.ShardRecovery;
 import io.rafttsdb.storage.ShardSnapshot;
-import io.rafttsdb.storage.StoppedShard;
-import io.rafttsdb.storage.StoppedShard.Origin;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
@@ -158,7 +159,7 @@ final class ReleasedLogsTest {
   private void assertReplaysToItsSnapshot(String name) throws IOException {
     Path released = unpack(name);
     SnapshotManifest end = FoundSnapshot.list(released.resolve("snapshots")).getFirst().manifest();
-    StoppedShard stopped = Shard.inspect(released, end.clusterId(), _ -> false);
+    ShardInspection stopped = Shard.inspect(released, end.clusterId(), _ -> false);
     List<Origin> origins = stopped.origins();
     try (ShardRecovery expected = stopped.recoverInto(directory.resolve("end"), origins, _ -> {});
         ShardRecovery replayed =

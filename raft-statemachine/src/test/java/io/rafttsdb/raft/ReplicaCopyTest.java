@@ -94,7 +94,7 @@ class ReplicaCopyTest {
       cluster.members.add(
           new Member("receiver", "abc", TestCluster.HOST + ":0", TestCluster.HOST + ":0"));
       Files.createDirectory(cluster.directory(1));
-      ShardSetup target = cluster.setup(1);
+      ReplicaSetup target = cluster.setup(1);
 
       FutureTask<Boolean> slow =
           new FutureTask<>(() -> {
@@ -173,7 +173,7 @@ class ReplicaCopyTest {
   }
 
   /** At a byte a second this would never end, were the copy not awaited. */
-  private static void pull(ShardSetup target, ShardReplica leader, long index) throws Exception {
+  private static void pull(ReplicaSetup target, ShardReplica leader, long index) throws Exception {
     ReplicaCopy.pull(target, leader.self(), index, List.of(leader.self()), () -> 1, () -> true);
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.raft.CommandApplier.AppliedEntry;
+import io.rafttsdb.raft.apply.CommandApplier.AppliedEntry;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.ClusterVersions;

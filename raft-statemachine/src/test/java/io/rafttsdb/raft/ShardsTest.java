@@ -197,7 +197,7 @@ class ShardsTest {
   }
 
   private void start(int node) throws IOException, DirectoryRefused {
-    List<ShardSetup> setups = new ArrayList<>();
+    List<ReplicaSetup> setups = new ArrayList<>();
     for (int i = 0; i < SHARDS; i++) {
       int shard = i;
       ReplicaConfig config =
@@ -214,7 +214,7 @@ class ShardsTest {
               ReplicaLimits.DEFAULT,
               FirstRole.VOTER);
       setups.add(
-          new ShardSetup(
+          new ReplicaSetup(
               config,
               new PeersInProcess(member -> running(member, shard).servedFiles()),
               new ReportsInProcess(member -> running(member, shard)),
@@ -223,7 +223,7 @@ class ShardsTest {
     nodes.put(
         node,
         RaftNode.start(
-            CheckedShard.all(setups),
+            StartupCheck.all(setups),
             new UlidSource(InstantSource.system(), new SecureRandom(), () -> true),
             (reason, cause) -> failures.add(reason + ": " + cause),
             null));

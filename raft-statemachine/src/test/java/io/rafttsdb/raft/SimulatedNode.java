@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
+import io.rafttsdb.raft.admission.GroupCommit;
+import io.rafttsdb.raft.apply.CommandApplier.AppliedEntry;
 import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardInternals;

@@ -1,6 +1,7 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.raft.CommandApplier.AppliedEntry;
+import io.rafttsdb.raft.apply.CommandApplier;
+import io.rafttsdb.raft.apply.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.Shard;
@@ -61,8 +62,8 @@ final class SimulatedProcess implements AutoCloseable {
       throws IOException {
     Disk disk = surroundings.mutant().disk(realDisk);
     source = surroundings.source();
-    Shard.Setup setup =
-        new Shard.Setup(
+    Shard.Options setup =
+        new Shard.Options(
             realDisk.root(),
             config.clusterId(),
             config.threadName(),

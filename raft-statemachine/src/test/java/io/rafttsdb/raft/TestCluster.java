@@ -161,15 +161,15 @@ final class TestCluster implements AutoCloseable {
     return directory(i).resolve("raft").resolve(clusterId.toString()).resolve("current");
   }
 
-  ShardSetup setup(int i) {
-    return new ShardSetup(
+  ReplicaSetup setup(int i) {
+    return new ReplicaSetup(
         config(i), new PeersInProcess(this::replicaOf), new Reports(), () -> Long.MAX_VALUE);
   }
 
   ShardReplica start(int i) throws IOException, DirectoryRefused {
     RaftNode node =
         RaftNode.start(
-            List.of(CheckedShard.of(setup(i))),
+            List.of(StartupCheck.of(setup(i))),
             names(),
             (reason, cause) -> failures.add(reason + ": " + cause),
             null);

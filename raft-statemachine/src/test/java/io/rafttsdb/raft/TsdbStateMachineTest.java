@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Integration
 class TsdbStateMachineTest {
   @TempDir private Path root;
-  private PreparedShard prepared;
+  private LoadedReplica prepared;
   private TsdbStateMachine machine;
 
   @BeforeEach
@@ -57,8 +57,8 @@ class TsdbStateMachineTest {
           throw new IOException("nobody is there");
         });
     prepared =
-        new PreparedShard(
-            CheckedShard.of(new ShardSetup(config, nobody, silent, () -> Long.MAX_VALUE)),
+        new LoadedReplica(
+            StartupCheck.of(new ReplicaSetup(config, nobody, silent, () -> Long.MAX_VALUE)),
             new UlidSource(InstantSource.system(), new SecureRandom(), () -> true),
             (reason, cause) -> {
               throw new AssertionError(reason, cause);

@@ -1,18 +1,19 @@
 package io.rafttsdb.raft;
 
-import static io.rafttsdb.raft.EntryBudget.BURST;
+import static io.rafttsdb.raft.admission.EntryBudget.BURST;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand;
-import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Overloaded;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
+import io.rafttsdb.raft.admission.Urgency;
+import io.rafttsdb.raft.apply.CommandApplier.AppliedEntry;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.testing.Integration;

@@ -18,7 +18,7 @@ public final class ShardInternals {
    *
    * @param building called before each write of a block that is built
    */
-  public static Shard open(Shard.Setup setup, Disk disk, long chunkFileBytes, Pace building)
+  public static Shard open(Shard.Options setup, Disk disk, long chunkFileBytes, Pace building)
       throws IOException {
     return new Shard(
         ShardDirectory.open(setup, new Machine(disk, chunkFileBytes, Runnable::run, building)));

@@ -10,6 +10,8 @@ import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.WriterVersion;
+import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.BlockConverter;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.compat.ApplyRules;

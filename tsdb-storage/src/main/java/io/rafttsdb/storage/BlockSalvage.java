@@ -127,7 +127,7 @@ final class BlockSalvage {
       found = BlockFiles.verify(staged, bytes -> {});
     } catch (IOException e) {
       requireDamaged(copy, e);
-      String flaw = StoppedShard.describe(e).replace(staged.toString(), copy.toString());
+      String flaw = ShardInspection.describe(e).replace(staged.toString(), copy.toString());
       flaws.putIfAbsent(ulid, " is damaged (" + flaw + ")");
     }
     if (found != null && (certified == null || found.checksum().equals(certified.checksum()))) {

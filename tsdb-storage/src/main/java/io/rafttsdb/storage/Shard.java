@@ -26,6 +26,7 @@ import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.WriterVersion;
+import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.compat.ApplyRules;
 import io.rafttsdb.storage.head.Head;
 import io.rafttsdb.storage.head.PublishedTombstones;
@@ -84,7 +85,7 @@ import org.jspecify.annotations.Nullable;
  * #install}); callers keep using the same object.
  *
  * <p>It starts no background work itself. Its owner runs the steps of {@link #blocks} and {@link
- * #snapshots}, and gives it the network and the clock in a {@link Setup}. Everyone else gets a
+ * #snapshots}, and gives it the network and the clock in a {@link Options}. Everyone else gets a
  * {@link ShardReader} or its {@link #files}.
  *
  * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseClusterVersion}, {@link
@@ -130,7 +131,7 @@ public final class Shard implements ShardReader, Closeable {
    *     have no limit on their rate
    * @param former where a replica that this one replaces may have been set aside
    */
-  public record Setup(
+  public record Options(
       Path path,
       UUID id,
       String threadName,
@@ -148,7 +149,7 @@ public final class Shard implements ShardReader, Closeable {
       Optional<Path> former) {
 
     /** With fixed limits. */
-    public Setup(
+    public Options(
         Path path,
         UUID id,
         String threadName,
@@ -203,14 +204,14 @@ public final class Shard implements ShardReader, Closeable {
   }
 
   /** Opens the blocks, and loads the newest usable snapshot. Damaged files are not fatal. */
-  public static Shard open(Setup setup) throws IOException {
-    return open(setup, BackgroundWork.ofOneShard(setup.policy(), setup.nanoTime()), null);
+  public static Shard open(Options options) throws IOException {
+    return open(options, BackgroundWork.ofOneShard(options.policy(), options.nanoTime()), null);
   }
 
   /** The same for one of a node's shards, which share the limits on background work. */
-  public static Shard open(Setup setup, BackgroundWork background, @Nullable ForkedChild forked)
+  public static Shard open(Options options, BackgroundWork background, @Nullable ForkedChild forked)
       throws IOException {
-    return new Shard(ShardDirectory.open(setup, background, forked));
+    return new Shard(ShardDirectory.open(options, background, forked));
   }
 
   /**
@@ -218,9 +219,9 @@ public final class Shard implements ShardReader, Closeable {
    *
    * @param isOutOfFiles whether a failure is for want of file descriptors, and so no damage
    */
-  public static StoppedShard inspect(Path directory, UUID id, Predicate<IOException> isOutOfFiles)
-      throws IOException {
-    return new StoppedShard(directory, id, isOutOfFiles);
+  public static ShardInspection inspect(
+      Path directory, UUID id, Predicate<IOException> isOutOfFiles) throws IOException {
+    return new ShardInspection(directory, id, isOutOfFiles);
   }
 
   // ---- apply

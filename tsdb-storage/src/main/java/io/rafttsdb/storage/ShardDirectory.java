@@ -62,7 +62,7 @@ final class ShardDirectory implements Closeable {
   /** Limit on blocks queued for unmapping; beyond it the closing thread unmaps the block itself. */
   private static final int UNMAPPINGS_MAX = 1024;
 
-  final Shard.Setup setup;
+  final Shard.Options setup;
   final ShardState state;
   final PartStore store;
   final SnapshotDirectory snapshots;
@@ -89,7 +89,7 @@ final class ShardDirectory implements Closeable {
   record Machine(Disk disk, long chunkFileBytes, Executor unmapper, Pace building) {}
 
   static ShardDirectory open(
-      Shard.Setup setup, BackgroundWork background, @Nullable ForkedChild forked)
+      Shard.Options setup, BackgroundWork background, @Nullable ForkedChild forked)
       throws IOException {
     Executor unmapper = unmapper(setup.threadName());
     return open(
@@ -99,12 +99,12 @@ final class ShardDirectory implements Closeable {
         forked);
   }
 
-  static ShardDirectory open(Shard.Setup setup, Machine machine) throws IOException {
+  static ShardDirectory open(Shard.Options setup, Machine machine) throws IOException {
     return open(setup, machine, BackgroundWork.ofOneShard(setup.policy(), setup.nanoTime()), null);
   }
 
   static ShardDirectory open(
-      Shard.Setup setup, Machine machine, BackgroundWork background, @Nullable ForkedChild forked)
+      Shard.Options setup, Machine machine, BackgroundWork background, @Nullable ForkedChild forked)
       throws IOException {
     Path path = setup.path();
     Disk disk = machine.disk;
@@ -162,7 +162,7 @@ final class ShardDirectory implements Closeable {
   }
 
   private ShardDirectory(
-      Shard.Setup setup,
+      Shard.Options setup,
       Machine machine,
       SnapshotDirectory snapshots,
       PartStore store,

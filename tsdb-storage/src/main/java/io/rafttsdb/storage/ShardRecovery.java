@@ -1,6 +1,6 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.StoppedShard.Origin;
+import io.rafttsdb.storage.ShardInspection.Origin;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.LostSamples;
@@ -119,7 +119,7 @@ public final class ShardRecovery implements Closeable {
         return load(origin, image, chunks);
       } catch (IOException e) {
         requireDamaged(image, e);
-        damage.add("snapshot " + snapshot.getFileName() + ": " + StoppedShard.describe(e));
+        damage.add("snapshot " + snapshot.getFileName() + ": " + ShardInspection.describe(e));
       }
     }
     return new Loaded(Origin.EMPTY, ShardState.empty(chunks, store), Intervals.NONE);

@@ -6,6 +6,8 @@ import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.file.Disk;

@@ -109,7 +109,8 @@ public final class SnapshotTaker {
    */
   public record Schedule(long logBytes, Duration interval, Duration retry, double stretch) {}
 
-  SnapshotTaker(ShardState state, PartStore store, SnapshotDirectory snapshots, Shard.Setup setup) {
+  SnapshotTaker(
+      ShardState state, PartStore store, SnapshotDirectory snapshots, Shard.Options setup) {
     this.state = state;
     this.snapshots = snapshots;
     this.store = store;

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.compat.OldVersions;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;

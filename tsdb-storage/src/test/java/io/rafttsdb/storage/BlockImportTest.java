@@ -14,6 +14,7 @@ import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -441,7 +442,7 @@ final class BlockImportTest {
     delete("s0", 0, 10);
     importBlock(block.directory);
     shard.close();
-    StoppedShard stopped = Shard.inspect(shard.directory, BlockShard.CLUSTER, _ -> false);
+    ShardInspection stopped = Shard.inspect(shard.directory, BlockShard.CLUSTER, _ -> false);
     try (ShardRecovery recovery =
         stopped.recoverInto(root.resolve("repaired"), stopped.origins(), _ -> {})) {
       assertThat(recovery.keepAllBlocks().adopted()).hasSize(1);

@@ -86,8 +86,8 @@ final class BlockShard implements AutoCloseable {
 
   BlockShard(Path directory, Disk disk, @Nullable ForkedChild forked) throws IOException {
     this.directory = Files.createDirectories(directory);
-    Shard.Setup setup =
-        new Shard.Setup(
+    Shard.Options setup =
+        new Shard.Options(
             directory,
             CLUSTER,
             "test",

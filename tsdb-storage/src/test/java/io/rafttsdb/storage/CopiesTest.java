@@ -9,6 +9,7 @@ import io.rafttsdb.storage.api.AppendResult.Refused;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.RateLimiter;
+import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Labels;

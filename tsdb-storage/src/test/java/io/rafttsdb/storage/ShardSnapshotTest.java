@@ -3,6 +3,8 @@ package io.rafttsdb.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.RateLimiter;
+import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.model.Ulid;
 import java.nio.file.Files;

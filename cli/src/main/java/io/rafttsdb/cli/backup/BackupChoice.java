@@ -12,7 +12,7 @@ import io.rafttsdb.node.backup.BackupCatalog.Entry;
 import io.rafttsdb.node.backup.BackupCatalog.Many;
 import io.rafttsdb.node.backup.BackupCatalog.One;
 import io.rafttsdb.node.backup.MeteredSource;
-import io.rafttsdb.storage.BackupTurn.BackupSource;
+import io.rafttsdb.storage.backup.BackupSource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

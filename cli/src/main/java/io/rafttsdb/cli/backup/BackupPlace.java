@@ -9,7 +9,7 @@ import io.rafttsdb.node.bucket.Bucket;
 import io.rafttsdb.node.bucket.CopiedBucket;
 import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.node.config.BucketAddress;
-import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.backup.BackupDirectory;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;

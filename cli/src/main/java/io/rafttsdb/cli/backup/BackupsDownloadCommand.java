@@ -5,7 +5,7 @@ import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.DirectoryStore;
 import io.rafttsdb.node.config.BackupEncoding;
-import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.backup.BackupDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.ObjectBackups;
-import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.backup.BackupBlock;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import io.rafttsdb.node.bucket.Bucket.Item;
 import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.node.config.BucketAddress;
 import io.rafttsdb.node.text.CountedInput;
-import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.backup.BackupDirectory;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.rafttsdb.node.schedule.LoopFailures;
-import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.raft.schedule.LoopFailures;
+import io.rafttsdb.raft.schedule.Rounds;
 import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.admission;
 
-import io.rafttsdb.node.schedule.LoopFailures;
-import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.raft.schedule.LoopFailures;
+import io.rafttsdb.raft.schedule.Rounds;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

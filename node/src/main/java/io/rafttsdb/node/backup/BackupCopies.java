@@ -4,13 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.node.config.BackupEncoding;
-import io.rafttsdb.node.schedule.LoopFailures;
-import io.rafttsdb.node.schedule.Rounds;
-import io.rafttsdb.storage.BackupBlock;
-import io.rafttsdb.storage.BackupTurn;
-import io.rafttsdb.storage.BackupTurn.BackupSource;
+import io.rafttsdb.raft.schedule.LoopFailures;
+import io.rafttsdb.raft.schedule.Rounds;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.FailureText;
+import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.LocalSource;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -79,7 +79,7 @@ public final class BackupCopies {
 
   /** A backup on this machine, as the source of a copy. */
   static BackupSource sourceOf(Path backup) {
-    return new BackupTurn.LocalSource(backup);
+    return new LocalSource(backup);
   }
 
   /**

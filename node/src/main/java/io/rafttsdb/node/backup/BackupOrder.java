@@ -1,6 +1,6 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.storage.ShardBackup;
+import io.rafttsdb.storage.backup.ShardBackup;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.bucket.BucketFailure;
-import io.rafttsdb.storage.BackupBlock;
-import io.rafttsdb.storage.BackupTurn.BackupSource;
+import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;

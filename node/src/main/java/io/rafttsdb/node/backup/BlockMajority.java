@@ -4,7 +4,7 @@ import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;

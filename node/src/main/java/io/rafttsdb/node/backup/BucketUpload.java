@@ -7,12 +7,12 @@ import io.rafttsdb.node.bucket.Bucket.Item;
 import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.node.text.CountedInput;
-import io.rafttsdb.storage.BackupBlock;
-import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.BackupTurn;
-import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.FailureText;
+import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.BackupDirectory;
+import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.LocalSource;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;
@@ -187,7 +187,7 @@ final class BucketUpload implements BackupStore.Copying {
         converted = scratch.fetchConverted(writer, block, source, beforeRead);
       }
       if (converted.isPresent()) {
-        add(name, converted.get(), new BackupTurn.LocalSource(directory), Optional.empty());
+        add(name, converted.get(), new LocalSource(directory), Optional.empty());
         bucket.put(
             objects.receiptKey(origin, converted.get()),
             BackupDescription.receiptOf(converted.get()));

@@ -10,10 +10,10 @@ import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.ShardTable.ShardHandler;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
-import io.rafttsdb.raft.ShardLog;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.raft.schedule.ShardLogContext;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
@@ -143,7 +143,7 @@ public final class CommandEndpoints {
             .orElseThrow(() -> new IllegalArgumentException(from + " is not a member"));
     Stagings.Staging staging =
         () -> {
-          ShardLog.adoptThread(replica.shard());
+          ShardLogContext.adoptThread(replica.shard());
 
           // A replica fetches a block of its manifest without being asked.
           while (replica.files().isDownloading(block.ulid())) {

@@ -1,11 +1,12 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.raft.log.PrivateDirectory;
-import io.rafttsdb.storage.BackupBlock;
-import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.BackupTurn;
-import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.BackupDirectory;
+import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.BackupWriter;
+import io.rafttsdb.storage.backup.LocalSource;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;
@@ -55,7 +56,7 @@ public record DirectoryStore(Path directory) implements BackupStore {
 
   @Override
   public BackupSource source(String name, BackupDescription backup) {
-    return new BackupTurn.LocalSource(directory.resolve(name));
+    return new LocalSource(directory.resolve(name));
   }
 
   @Override
@@ -75,7 +76,7 @@ public record DirectoryStore(Path directory) implements BackupStore {
   public Optional<Copying> claim(String cluster, Set<String> silent, LongConsumer beforeRead)
       throws IOException {
     Set<Path> abandoned = silent.stream().map(directory::resolve).collect(Collectors.toSet());
-    Optional<BackupTurn> claimed = shared().claim(cluster, abandoned, beforeRead);
+    Optional<BackupWriter> claimed = shared().claim(cluster, abandoned, beforeRead);
     if (claimed.isPresent()) {
       // The turn becomes the backup. The directory itself is the operator's, and may hold more.
       shared().turns(cluster).forEach(PrivateDirectory::closeToOthers);
@@ -105,7 +106,7 @@ public record DirectoryStore(Path directory) implements BackupStore {
   }
 
   /** {@code shared} collects the blocks that are links to those of an earlier backup. */
-  private record Linking(DirectoryStore store, BackupTurn turn, Set<Ulid> shared)
+  private record Linking(DirectoryStore store, BackupWriter turn, Set<Ulid> shared)
       implements Copying {
     @Override
     public void beat(Instant now) throws IOException {
@@ -132,7 +133,7 @@ public record DirectoryStore(Path directory) implements BackupStore {
             turn.addConverted(
                 block,
                 source,
-                earlier.map(each -> new BackupTurn.EarlierCopy(pathOf(each), each.block())));
+                earlier.map(each -> new BackupWriter.EarlierCopy(pathOf(each), each.block())));
         if (added.isPresent()) {
           noteIfShared(earlier);
         }

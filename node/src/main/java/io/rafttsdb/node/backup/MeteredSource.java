@@ -1,7 +1,7 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.text.CountedInput;
-import io.rafttsdb.storage.BackupTurn.BackupSource;
+import io.rafttsdb.storage.backup.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,8 +2,8 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.bucket.Bucket.Item;
 import io.rafttsdb.node.bucket.ObjectStore;
-import io.rafttsdb.storage.BackupBlock;
-import io.rafttsdb.storage.BackupTurn.BackupSource;
+import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;

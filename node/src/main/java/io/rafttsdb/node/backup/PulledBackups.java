@@ -2,7 +2,7 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
-import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.backup.BackupDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.peer.PiecewiseStream;
 import io.rafttsdb.node.schedule.Pause;
-import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.BackupTurn.BackupSource;
-import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.api.FailureText;
+import io.rafttsdb.storage.backup.BackupDirectory;
+import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;

@@ -14,7 +14,7 @@ import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -15,7 +15,7 @@ import io.rafttsdb.node.shard.LeaderSearch;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.Urgency;
+import io.rafttsdb.raft.admission.Urgency;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.model.RequestBudget;

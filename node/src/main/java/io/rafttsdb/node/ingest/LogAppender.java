@@ -15,7 +15,7 @@ import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.raft.Urgency;
+import io.rafttsdb.raft.admission.Urgency;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.Piece;

@@ -2,7 +2,7 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.TenantCheck;
-import io.rafttsdb.raft.Urgency;
+import io.rafttsdb.raft.admission.Urgency;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.RequestBudget;

@@ -16,7 +16,7 @@ import io.rafttsdb.node.peer.JoinedReplies;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.usage.Senders;
-import io.rafttsdb.raft.Urgency;
+import io.rafttsdb.raft.admission.Urgency;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.TenantSettings;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.rafttsdb.node.security;
 
 import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
-import io.rafttsdb.node.schedule.LoopFailures;
-import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.raft.schedule.LoopFailures;
+import io.rafttsdb.raft.schedule.Rounds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;

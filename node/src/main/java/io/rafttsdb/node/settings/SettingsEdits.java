@@ -2,13 +2,13 @@ package io.rafttsdb.node.settings;
 
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.schedule.LoopFailures;
-import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.StoreUnavailable;
-import io.rafttsdb.raft.ConfiguredSettings;
-import io.rafttsdb.raft.ConfiguredSettings.Edit;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.raft.schedule.LoopFailures;
+import io.rafttsdb.raft.schedule.Rounds;
+import io.rafttsdb.raft.settings.ConfiguredSettings;
+import io.rafttsdb.raft.settings.ConfiguredSettings.Edit;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.Transaction;

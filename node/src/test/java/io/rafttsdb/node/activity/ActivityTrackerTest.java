@@ -14,7 +14,7 @@ import io.rafttsdb.node.http.HttpServer.NodeHooks;
 import io.rafttsdb.node.http.OtherSites;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.TenantCheck;
-import io.rafttsdb.node.schedule.LoopFailures;
+import io.rafttsdb.raft.schedule.LoopFailures;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,7 +2,7 @@ package io.rafttsdb.node.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.backup.BackupDirectory;
 import java.time.Instant;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;

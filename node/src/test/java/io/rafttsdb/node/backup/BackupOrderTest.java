@@ -2,7 +2,7 @@ package io.rafttsdb.node.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.ShardBackup;
+import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.time.Duration;

@@ -3,8 +3,8 @@ package io.rafttsdb.node.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
-import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.backup.BackupDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.ReleasedMessages;
 import io.rafttsdb.node.text.JsonRecords;
-import io.rafttsdb.storage.BackupBlock;
-import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;

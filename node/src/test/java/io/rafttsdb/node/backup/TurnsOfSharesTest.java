@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardMap;
-import io.rafttsdb.storage.ShardBackup;
+import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.testing.Slow;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -15,7 +15,7 @@ import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.SelfMonitor.PeerState;
-import io.rafttsdb.node.schedule.LoopFailures;
+import io.rafttsdb.raft.schedule.LoopFailures;
 import io.rafttsdb.testing.Integration;
 import java.net.URLEncoder;
 import java.nio.file.Path;

@@ -18,14 +18,14 @@ import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftNode;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.ReplicaLimits;
+import io.rafttsdb.raft.ReplicaSetup;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.raft.ShardSetup;
+import io.rafttsdb.raft.StartupCheck;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.Refusal;
@@ -184,7 +184,7 @@ final class ShardFanOutTest {
   private RaftNode start(PeerTransport client) throws Exception {
     List<Integer> ports = FreePorts.take(2);
     Member self = new Member("n0", "abc", "127.0.0.1:" + ports.get(0), "127.0.0.1:" + ports.get(1));
-    List<ShardSetup> setups = new ArrayList<>();
+    List<ReplicaSetup> setups = new ArrayList<>();
     for (int shard = 0; shard < SHARDS; shard++) {
       ReplicaConfig config =
           new ReplicaConfig(
@@ -200,10 +200,10 @@ final class ShardFanOutTest {
               ReplicaLimits.DEFAULT,
               FirstRole.VOTER);
       ShardPeers peers = new ShardPeers(client, new UUID(5, 6), shard, 0);
-      setups.add(new ShardSetup(config, peers, peers, () -> Long.MAX_VALUE));
+      setups.add(new ReplicaSetup(config, peers, peers, () -> Long.MAX_VALUE));
     }
     return RaftNode.start(
-        CheckedShard.all(setups),
+        StartupCheck.all(setups),
         new UlidSource(InstantSource.system(), new Random(1), () -> true),
         (reason, cause) -> {
           throw new AssertionError(reason, cause);

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
-import io.rafttsdb.raft.ConfiguredSettings;
+import io.rafttsdb.raft.settings.ConfiguredSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.testing.Slow;

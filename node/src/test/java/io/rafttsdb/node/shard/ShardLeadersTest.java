@@ -16,15 +16,15 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.retention.AdminRequests;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
-import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftNode;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaLimits;
+import io.rafttsdb.raft.ReplicaSetup;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.raft.ShardSetup;
+import io.rafttsdb.raft.StartupCheck;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.Settings;
@@ -118,7 +118,7 @@ final class ShardLeadersTest {
             FirstRole.VOTER);
     ShardPeers peers = new ShardPeers(transport, CLUSTER, 0, 0);
     return RaftNode.start(
-        CheckedShard.all(List.of(new ShardSetup(config, peers, peers, () -> Long.MAX_VALUE))),
+        StartupCheck.all(List.of(new ReplicaSetup(config, peers, peers, () -> Long.MAX_VALUE))),
         new UlidSource(InstantSource.system(), new Random(1), () -> true),
         (reason, cause) -> {
           throw new AssertionError(reason, cause);

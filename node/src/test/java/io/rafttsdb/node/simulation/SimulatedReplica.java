@@ -31,14 +31,14 @@ final class SimulatedReplica implements Closeable {
   private static final long BYTES_PER_SECOND = 1L << 50;
   private static final long TERM = 1;
 
-  private final Shard.Setup setup;
+  private final Shard.Options setup;
   private DyingDisk disk = new DyingDisk();
   private Shard storage;
   private EntryApplier applier;
 
   SimulatedReplica(Path directory, int shards, LongSupplier nanoTime) throws IOException {
     this.setup =
-        new Shard.Setup(
+        new Shard.Options(
             Files.createDirectories(directory),
             new UUID(1, 2),
             "simulation",

@@ -1,18 +1,18 @@
 package io.rafttsdb.raft.offline;
 
-import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.FirstMembers;
-import io.rafttsdb.raft.OpenFiles;
-import io.rafttsdb.raft.PreparedShard;
 import io.rafttsdb.raft.RatisProperties;
+import io.rafttsdb.raft.StartupCheck;
+import io.rafttsdb.raft.fault.OpenFiles;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
 import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.raft.log.RaftPaths;
 import io.rafttsdb.raft.log.ReadableLog;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.StoppedShard;
-import io.rafttsdb.storage.StoppedShard.Origin;
+import io.rafttsdb.storage.ShardInspection;
+import io.rafttsdb.storage.ShardInspection.Origin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 record OfflineReplica(
     Path directory,
     UUID group,
-    StoppedShard storage,
+    ShardInspection storage,
     List<Origin> snapshots,
     ReadableLog log,
     @Nullable CommitMark mark,
@@ -48,8 +48,8 @@ record OfflineReplica(
 
   static OfflineReplica of(Path directory, UUID group, @Nullable FirstMembers first)
       throws IOException {
-    StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isLimitExceeded);
-    Path logDirectory = PreparedShard.logDirectory(directory, group);
+    ShardInspection storage = Shard.inspect(directory, group, OpenFiles::isLimitExceeded);
+    Path logDirectory = RaftPaths.logDirectory(directory, group);
     return new OfflineReplica(
         directory,
         group,
@@ -69,11 +69,11 @@ record OfflineReplica(
   }
 
   private static Optional<DamagedLog> refusal(
-      Path directory, UUID group, StoppedShard storage, @Nullable FirstMembers first)
+      Path directory, UUID group, ShardInspection storage, @Nullable FirstMembers first)
       throws IOException {
     try {
       LogPosition start = storage.start().position();
-      var _ = CheckedShard.judge(directory, group, start, storage.membersAt(start), first);
+      var _ = StartupCheck.judge(directory, group, start, storage.membersAt(start), first);
       return Optional.empty();
     } catch (DamagedLog e) {
       return Optional.of(e);
@@ -81,7 +81,7 @@ record OfflineReplica(
   }
 
   Path logDirectory() {
-    return PreparedShard.logDirectory(directory, group);
+    return RaftPaths.logDirectory(directory, group);
   }
 
   /** Why a start is refused, a line each; none if it is not. */

@@ -3,7 +3,6 @@ package io.rafttsdb.raft.offline;
 import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.PreparedShard;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryLock;
@@ -12,6 +11,7 @@ import io.rafttsdb.raft.log.DirectoryRefused.Forked;
 import io.rafttsdb.raft.log.DirectoryRefused.LossNotAccepted;
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.raft.log.RaftPaths;
 import io.rafttsdb.raft.log.ReadableLog;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardFork;
@@ -222,7 +222,7 @@ public final class ReplicaRecovery implements Closeable {
         Path scratch = scratch(child);
         UUID group = ReplicaConfig.groupId(oldCluster, child);
         var _ = fork.write(child, group, scratch, List.of(to.self.description()));
-        HardState.begin(PreparedShard.logDirectory(scratch, group), fork.position().term());
+        HardState.begin(RaftPaths.logDirectory(scratch, group), fork.position().term());
         new CommitMark(fork.position().term(), fork.position().index()).write(scratch);
         replay(child, OfflineReplica.of(scratch, group)).inheritFindings(salvaged);
         keep(child);
@@ -321,9 +321,7 @@ public final class ReplicaRecovery implements Closeable {
    */
   public static Optional<UUID> groupIn(Path shard) {
     String[] names =
-        PreparedShard.raftDirectory(shard)
-            .toFile()
-            .list((_, name) -> GROUP.matcher(name).matches());
+        RaftPaths.raftDirectory(shard).toFile().list((_, name) -> GROUP.matcher(name).matches());
     return names != null && names.length == 1
         ? Optional.of(UUID.fromString(names[0]))
         : Optional.empty();

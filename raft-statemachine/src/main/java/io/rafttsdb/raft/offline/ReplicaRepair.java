@@ -2,12 +2,12 @@ package io.rafttsdb.raft.offline;
 
 import static java.util.Objects.requireNonNull;
 
-import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.FirstMembers;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.OpenFiles;
 import io.rafttsdb.raft.RatisProperties;
 import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.raft.StartupCheck;
+import io.rafttsdb.raft.fault.OpenFiles;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
@@ -18,8 +18,8 @@ import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.raft.log.LogContents;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardInspection;
 import io.rafttsdb.storage.ShardReader;
-import io.rafttsdb.storage.StoppedShard;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import java.io.Closeable;
@@ -182,7 +182,7 @@ public final class ReplicaRepair implements Closeable {
     if (!replica.members().stream().allMatch(each -> isOnly(self, each))) {
       return false;
     }
-    StoppedShard.NamedMembers newest = replica.storage().newestMembers();
+    ShardInspection.NamedMembers newest = replica.storage().newestMembers();
     List<String> named = newest.members().stream().map(Member::idIn).toList();
     if (!named.stream().allMatch(self.id()::equals)) {
       return replica.hasFiledMembers()
@@ -302,9 +302,9 @@ public final class ReplicaRepair implements Closeable {
       DurableFiles.forceParent(Files.createDirectory(aside));
       change.make(aside);
       UUID group = salvaged.replica.group();
-      StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isLimitExceeded);
+      ShardInspection storage = Shard.inspect(directory, group, OpenFiles::isLimitExceeded);
       LogPosition start = storage.start().position();
-      var _ = CheckedShard.judge(directory, group, start, storage.membersAt(start), first);
+      var _ = StartupCheck.judge(directory, group, start, storage.membersAt(start), first);
       return aside;
     }
   }

@@ -4,13 +4,13 @@ import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.CommandText;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.UnknownFormat;
-import io.rafttsdb.raft.CommandApplier;
-import io.rafttsdb.raft.ConfiguredSettings;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.PreparedShard;
-import io.rafttsdb.raft.SettingsCopy;
+import io.rafttsdb.raft.apply.CommandApplier;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.raft.log.RaftPaths;
+import io.rafttsdb.raft.settings.ConfiguredSettings;
+import io.rafttsdb.raft.settings.SettingsCopy;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardRecovery;
 import io.rafttsdb.storage.api.AgeLimit;
@@ -452,7 +452,7 @@ final class SalvagedShard implements Closeable {
   /** Writes all that a start reads: the state first, then the files that make it a member's. */
   void writeReplica(Path directory, UUID group, Member self) throws IOException {
     CommitMark written = writeSnapshot(group, self);
-    HardState.begin(PreparedShard.logDirectory(directory, group), written.term());
+    HardState.begin(RaftPaths.logDirectory(directory, group), written.term());
     ConfiguredSettings.OF_OTHERS.write(directory); // the server's flags are not known here
     written.write(directory);
   }

@@ -58,7 +58,7 @@ final class ScrubRoundsTest {
   private void open() throws IOException {
     shard =
         Shard.open(
-            new Shard.Setup(
+            new Shard.Options(
                 directory,
                 new UUID(1, 2),
                 "test",

@@ -2,8 +2,8 @@ package io.rafttsdb.node.cluster.healing;
 
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.identity.Identity;
-import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.raft.StartupCheck;
 import io.rafttsdb.raft.offline.ReplicaRecovery;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -73,7 +73,7 @@ record Owner(UUID clusterId, String incarnation) {
   }
 
   private static List<String> votersOf(Path directory, UUID cluster, int shard) throws IOException {
-    return CheckedShard.filedVoters(
+    return StartupCheck.filedVoters(
         DataDirectory.shard(directory, shard), ReplicaConfig.groupId(cluster, shard));
   }
 

@@ -28,8 +28,8 @@ import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.raft.StartupCheck;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.FailureText;
@@ -370,7 +370,7 @@ public final class SelfHealing implements MetricSource {
         && shards.home().hasCaughtUp()
         && !table.current().hasStoredPlacement()
         && shards.members().isVoter(shards.self())
-        && CheckedShard.isBlank(DataDirectory.shard(config.storagePath(), shard));
+        && StartupCheck.isBlank(DataDirectory.shard(config.storagePath(), shard));
   }
 
   private void deleteIfOrdered() {

@@ -6,8 +6,8 @@ import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.replica.ReplicaDirectories;
 import io.rafttsdb.node.cluster.replica.ReplicaSetups;
 import io.rafttsdb.node.placement.Damage;
-import io.rafttsdb.raft.CheckedShard;
-import io.rafttsdb.raft.ShardSetup;
+import io.rafttsdb.raft.ReplicaSetup;
+import io.rafttsdb.raft.StartupCheck;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
 import java.io.IOException;
@@ -21,14 +21,14 @@ import java.util.TreeMap;
 /** Checks the files of a member before it starts, and offers what is damaged for healing. */
 public record StartCheck(SelfHealing healing, StartExchange starts, Path directory) {
 
-  public record Passed(ReplicaDirectories directories, List<CheckedShard> shards) {}
+  public record Passed(ReplicaDirectories directories, List<StartupCheck> shards) {}
 
   /** Empty if files were set aside, so that the start has to begin again. */
   public Optional<Passed> run(ReplicaSetups setups)
       throws IOException, StartRefused, DirectoryRefused, InterruptedException {
     DataDirectory.force(directory);
     ReplicaDirectories directories;
-    List<ShardSetup> found;
+    List<ReplicaSetup> found;
     try {
       starts.load();
       directories = new ReplicaDirectories(directory);
@@ -37,11 +37,11 @@ public record StartCheck(SelfHealing healing, StartExchange starts, Path directo
       healOrThrow(e);
       return Optional.empty();
     }
-    List<CheckedShard> intact = new ArrayList<>();
+    List<StartupCheck> intact = new ArrayList<>();
     SortedMap<Integer, DamagedLog> damaged = new TreeMap<>();
-    for (ShardSetup shard : found) {
+    for (ReplicaSetup shard : found) {
       try {
-        intact.add(CheckedShard.of(shard));
+        intact.add(StartupCheck.of(shard));
       } catch (DamagedLog e) {
         if (e.mayBeIntact()) {
           throw e;

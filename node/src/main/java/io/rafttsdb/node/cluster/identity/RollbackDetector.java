@@ -2,7 +2,7 @@ package io.rafttsdb.node.cluster.identity;
 
 import io.rafttsdb.node.cluster.identity.StartHistory.StartMark;
 import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
-import io.rafttsdb.raft.FatalHandler;
+import io.rafttsdb.raft.fault.FatalHandler;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;

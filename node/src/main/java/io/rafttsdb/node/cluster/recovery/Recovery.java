@@ -19,9 +19,9 @@ import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.PlacementFormat;
 import io.rafttsdb.node.shard.SeriesRoutes;
 import io.rafttsdb.node.shard.ShardRow;
-import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.raft.StartupCheck;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.Forked;
@@ -336,7 +336,7 @@ public final class Recovery {
     boolean knowsOthers = joined != null && !StartsFile.read(directory).others().isEmpty();
     ReplicaDirectories replicas = new ReplicaDirectories(directory);
     SortedMap<Integer, Path> shards = shardsOf(directory);
-    shards.values().removeIf(CheckedShard::isBlank); // a start takes these for missing
+    shards.values().removeIf(StartupCheck::isBlank); // a start takes these for missing
     for (int shard = 0; shard < (member.hasScaledOut(directory) ? 1 : member.shards()); shard++) {
       shards.put(shard, DataDirectory.shard(directory, shard));
     }

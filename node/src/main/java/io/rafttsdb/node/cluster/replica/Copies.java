@@ -9,8 +9,8 @@ import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaCopy;
-import io.rafttsdb.raft.ShardLog;
-import io.rafttsdb.raft.ShardSetup;
+import io.rafttsdb.raft.ReplicaSetup;
+import io.rafttsdb.raft.schedule.ShardLogContext;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,7 +70,7 @@ final class Copies {
     lastShard = shard;
     try {
       directories.beginCopy(shard);
-      ShardSetup target = setups.of(shard, directories.temporary(shard), List.of());
+      ReplicaSetup target = setups.of(shard, directories.temporary(shard), List.of());
       // Only a virtual thread can be interrupted while it reads from a socket.
       job =
           new Job<>(List.of(shard), Thread.ofVirtual().name("copy"), () -> copy(target), whenDone);
@@ -80,7 +80,7 @@ final class Copies {
   }
 
   /** Returns false if this node is a member of the group. Even a resumed copy asks first. */
-  private boolean copy(ShardSetup target) throws IOException, InterruptedException {
+  private boolean copy(ReplicaSetup target) throws IOException, InterruptedException {
     int shard = target.config().shard();
     ShardLeaders leaders = new ShardLeaders(table, setups.transport());
     Deadline deadline = Deadline.after(SNAPSHOT_WAIT_MAX);
@@ -101,7 +101,7 @@ final class Copies {
             + " or a block is lost (raft-tsdb drop-block)");
   }
 
-  private void pull(ShardSetup target, CopyEndpoint.Answer answer)
+  private void pull(ReplicaSetup target, CopyEndpoint.Answer answer)
       throws IOException, InterruptedException {
     int shard = target.config().shard();
     ShardMap shards = table.current();
@@ -123,7 +123,7 @@ final class Copies {
         shard,
         leader.name(),
         isAwaited ? " at full speed, since it lacks a voter" : "");
-    ShardLog.adoptThread(shard);
+    ShardLogContext.adoptThread(shard);
     ReplicaCopy.pull(target, leader, answer.index(), peers, this::bytesPerSecond, () -> isAwaited);
   }
 

@@ -3,8 +3,8 @@ package io.rafttsdb.node.cluster.replica;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.identity.CheckedText;
 import io.rafttsdb.node.cluster.identity.StartRefused;
-import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.raft.StartupCheck;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ public final class ReplicaDirectories {
     this.root = root;
     this.started = readStarted(root.resolve(STARTED_FILE));
     for (int shard : DataDirectory.shardNumbers(root)) {
-      if (!CheckedShard.isBlank(of(shard))) {
+      if (!StartupCheck.isBlank(of(shard))) {
         present.add(shard);
         ReplicaOrigin.read(of(shard)).ifPresent(origin -> origins.put(shard, origin));
       }
@@ -69,7 +69,7 @@ public final class ReplicaDirectories {
   /** Whether no replica has ever run here. Only then may one start empty. */
   public boolean isNew() {
     return started.isEmpty()
-        && present.stream().map(this::of).noneMatch(CheckedShard::hasRaftState);
+        && present.stream().map(this::of).noneMatch(StartupCheck::hasRaftState);
   }
 
   /** The replicas that start without the placement table: all but waiting forks and held ones. */
@@ -219,7 +219,7 @@ public final class ReplicaDirectories {
 
   /** Looks at the disk again, since a replica whose directory has vanished would start empty. */
   boolean confirmPresent(int shard) {
-    if (CheckedShard.isBlank(of(shard))) {
+    if (StartupCheck.isBlank(of(shard))) {
       present.remove(shard);
       origins.remove(shard);
     }

@@ -7,10 +7,10 @@ import io.rafttsdb.node.shard.ReplicaReport.State;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
-import io.rafttsdb.raft.FatalHandler;
 import io.rafttsdb.raft.RaftNode;
+import io.rafttsdb.raft.ReplicaSetup;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.raft.ShardSetup;
+import io.rafttsdb.raft.fault.FatalHandler;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Seal;
@@ -304,7 +304,7 @@ public final class ReplicaKeeper implements AutoCloseable {
     if (due.isEmpty()) {
       return;
     }
-    List<ShardSetup> intact = new ArrayList<>();
+    List<ReplicaSetup> intact = new ArrayList<>();
     for (int shard : due) {
       dismissed.remove(shard);
       if (directories.confirmPresent(shard)) {

@@ -14,7 +14,7 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.ReplicaLimits;
-import io.rafttsdb.raft.ShardSetup;
+import io.rafttsdb.raft.ReplicaSetup;
 import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.KeyValue;
@@ -43,7 +43,7 @@ public record ReplicaSetups(
    *
    * @param hasSeenOthers whether this node is known to have run in a group with other voters
    */
-  public List<ShardSetup> atStart(ReplicaDirectories directories, boolean hasSeenOthers)
+  public List<ReplicaSetup> atStart(ReplicaDirectories directories, boolean hasSeenOthers)
       throws StartRefused, InterruptedException {
     List<Integer> shards = directories.runnable();
     if (directories.isNew() && !hasSeenOthers) {
@@ -69,7 +69,7 @@ public record ReplicaSetups(
                 .anyMatch(report -> report.revision() != KeyValue.ABSENT);
   }
 
-  ShardSetup of(ReplicaDirectories directories, int shard) {
+  ReplicaSetup of(ReplicaDirectories directories, int shard) {
     return of(shard, directories.of(shard), firstVoters(joined, directories, shard));
   }
 
@@ -83,7 +83,7 @@ public record ReplicaSetups(
   }
 
   /** Without first voters, the replica is a listener until its log says otherwise. */
-  ShardSetup of(int shard, Path directory, List<Member> voters) {
+  ReplicaSetup of(int shard, Path directory, List<Member> voters) {
     ShardPeers peers =
         new ShardPeers(transport, joined.clusterId(), shard, joined.foundersVersion());
     ReplicaConfig replica =
@@ -99,7 +99,7 @@ public record ReplicaSetups(
             config.blockPolicy().ofOne(initialShards()),
             limits.ofOne(initialShards()),
             voters.isEmpty() ? FirstRole.LISTENER : FirstRole.VOTER);
-    return new ShardSetup(
+    return new ReplicaSetup(
         replica,
         peers,
         peers,

@@ -8,9 +8,9 @@ import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.identity.Identity.ClusterShape;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
-import io.rafttsdb.raft.PreparedShard;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.raft.log.RaftPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ final class OwnerTest {
       members.addPeers(RaftPeerProto.newBuilder().setId(RaftPeerId.valueOf(voter).toByteString()));
     }
     Path log =
-        PreparedShard.logDirectory(
+        RaftPaths.logDirectory(
             DataDirectory.shard(directory, shard), ReplicaConfig.groupId(cluster, shard));
     HardState.writeMembers(
         Files.createDirectories(log),

@@ -76,7 +76,7 @@ class ShardPeersTest {
 
   private Shard open() throws IOException {
     return Shard.open(
-        new Shard.Setup(
+        new Shard.Options(
             root,
             new UUID(1, 2),
             "test",

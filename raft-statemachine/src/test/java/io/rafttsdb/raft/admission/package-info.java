@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.raft.admission;
+
+import org.jspecify.annotations.NullMarked;

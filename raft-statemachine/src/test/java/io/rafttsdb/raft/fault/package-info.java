@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.raft.fault;
+
+import org.jspecify.annotations.NullMarked;

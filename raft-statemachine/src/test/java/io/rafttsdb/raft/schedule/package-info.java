@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.raft.schedule;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.storage.backup;
+
+import org.jspecify.annotations.NullMarked;
