@@ -6,6 +6,7 @@ import io.rafttsdb.cli.command.Randomness;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.NodeEnd;
 import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.admission.DiskGauge.FreeSpace;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.leaders.Resignation;
 import io.rafttsdb.node.config.Address;
@@ -395,10 +396,13 @@ final class ServerCommand implements Callable<Integer> {
           directory.toAbsolutePath());
     }
     try {
-      Node node =
-          Node.start(settings, InstantSource.system(), Randomness.secure(), ServerCommand::fatal);
-      node.serveLog(LogLines::recent);
-      return node;
+      return Node.start(
+          settings,
+          InstantSource.system(),
+          Randomness.secure(),
+          ServerCommand::fatal,
+          FreeSpace.of(directory),
+          LogLines::recent);
     } catch (ConfigError | StartRefused | IOException | RuntimeException e) {
       owner.takeNew(directory);
       throw e;

@@ -1,110 +1,29 @@
 package io.rafttsdb.node;
 
 import io.rafttsdb.node.activity.ActivityTracker;
-import io.rafttsdb.node.admission.Ballast;
-import io.rafttsdb.node.admission.ClockGauge;
-import io.rafttsdb.node.admission.CpuGauge;
-import io.rafttsdb.node.admission.DiskGauge;
 import io.rafttsdb.node.admission.DiskGauge.FreeSpace;
-import io.rafttsdb.node.admission.HeadGauge;
-import io.rafttsdb.node.admission.HeapPlan;
-import io.rafttsdb.node.admission.HeapTrimmer;
-import io.rafttsdb.node.backup.BackupEndpoints;
-import io.rafttsdb.node.backup.BackupSchedule;
-import io.rafttsdb.node.backup.Backups;
-import io.rafttsdb.node.backup.CommandEndpoints;
-import io.rafttsdb.node.backup.LostBlocks;
-import io.rafttsdb.node.backup.ShardJobs;
-import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
-import io.rafttsdb.node.cluster.bootstrap.BootstrapEndpoints;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
-import io.rafttsdb.node.cluster.bootstrap.StartExchange;
-import io.rafttsdb.node.cluster.healing.SelfHealing;
-import io.rafttsdb.node.cluster.health.DiskMonitor;
-import io.rafttsdb.node.cluster.health.HealthEndpoints;
-import io.rafttsdb.node.cluster.health.PeerMonitor;
-import io.rafttsdb.node.cluster.health.StatusEndpoint;
-import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.leaders.Resignation;
-import io.rafttsdb.node.cluster.members.MembersEndpoints;
-import io.rafttsdb.node.cluster.members.OtherClusterWatch;
-import io.rafttsdb.node.cluster.messages.PeerClient;
-import io.rafttsdb.node.cluster.moves.PlacementEndpoint;
-import io.rafttsdb.node.cluster.moves.PlacementMetrics;
-import io.rafttsdb.node.cluster.moves.PlannerLoop;
-import io.rafttsdb.node.cluster.moves.ShardMembershipReconciler;
-import io.rafttsdb.node.cluster.recovery.RecoverShardEndpoint;
-import io.rafttsdb.node.cluster.replica.ConsistencyEndpoints;
-import io.rafttsdb.node.cluster.replica.ReplicaReports;
-import io.rafttsdb.node.cluster.replica.SnapshotEndpoints;
-import io.rafttsdb.node.cluster.split.ConfiguredScale;
-import io.rafttsdb.node.cluster.split.FirstSplit;
-import io.rafttsdb.node.cluster.split.ScaleOutEndpoint;
-import io.rafttsdb.node.cluster.split.SplitCoordinator;
-import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.diagnosis.BugReportEndpoints;
-import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
-import io.rafttsdb.node.diagnosis.OtherNodes;
-import io.rafttsdb.node.diagnosis.TenantReports;
-import io.rafttsdb.node.diagnosis.VitalsRecorder;
-import io.rafttsdb.node.ha.HaActivity;
-import io.rafttsdb.node.ha.HaEndpoint;
-import io.rafttsdb.node.http.ConnectionLimiter;
-import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.HttpServer;
-import io.rafttsdb.node.http.HttpServer.HttpLimits;
-import io.rafttsdb.node.http.OtherSites;
 import io.rafttsdb.node.http.PeerFilter;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.ingest.KnownSettings;
-import io.rafttsdb.node.ingest.TransactionAppender;
-import io.rafttsdb.node.ingest.WriteEndpoint;
-import io.rafttsdb.node.ingest.exposition.ImportEndpoint;
-import io.rafttsdb.node.ingest.influx.InfluxEndpoint;
-import io.rafttsdb.node.ingest.otlp.OtlpEndpoint;
 import io.rafttsdb.node.monitor.AbsentNodes;
-import io.rafttsdb.node.monitor.HostMetrics;
-import io.rafttsdb.node.monitor.HostMetrics.HostDevices;
-import io.rafttsdb.node.monitor.Instruments;
-import io.rafttsdb.node.monitor.Instruments.HttpMetrics;
-import io.rafttsdb.node.monitor.JvmMetrics;
-import io.rafttsdb.node.monitor.MetricSink;
-import io.rafttsdb.node.monitor.NodeMetrics;
-import io.rafttsdb.node.monitor.NodeMetrics.DiskSize;
-import io.rafttsdb.node.monitor.NodeMetrics.ResourceMetrics;
-import io.rafttsdb.node.monitor.ProcessMetrics;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.SelfMonitor;
-import io.rafttsdb.node.peer.PeerTransport;
-import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.query.LeftoverSeries;
 import io.rafttsdb.node.query.ReadEndpoints;
-import io.rafttsdb.node.query.SeriesSearch;
-import io.rafttsdb.node.query.ServerStatusEndpoints;
 import io.rafttsdb.node.read.ShardLocator;
-import io.rafttsdb.node.read.ShardReadServer;
-import io.rafttsdb.node.retention.AdminEndpoints;
-import io.rafttsdb.node.retention.RetentionLoop;
 import io.rafttsdb.node.rules.RuleFileLoader;
 import io.rafttsdb.node.rules.Rules;
 import io.rafttsdb.node.security.NodeSecurity;
-import io.rafttsdb.node.security.TokenClock;
-import io.rafttsdb.node.settings.DeletionForecast;
 import io.rafttsdb.node.settings.FileDifference;
-import io.rafttsdb.node.settings.SettingsEdits;
-import io.rafttsdb.node.settings.SettingsEndpoint;
-import io.rafttsdb.node.shard.ClusterStore;
-import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
-import io.rafttsdb.node.shard.ShardMetrics;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.usage.Senders;
-import io.rafttsdb.node.usage.TenantUsage;
-import io.rafttsdb.node.web.TenantChoice;
-import io.rafttsdb.node.web.WebPage;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.raft.Member;
@@ -112,18 +31,14 @@ import io.rafttsdb.raft.RaftNode;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.fault.FatalHandler;
-import io.rafttsdb.raft.fault.OpenFiles;
 import io.rafttsdb.raft.schedule.LoopFailures;
 import io.rafttsdb.raft.schedule.Rounds;
-import io.rafttsdb.storage.ServedFiles;
-import io.rafttsdb.storage.api.BackgroundWork;
-import io.rafttsdb.storage.api.Refusal;
-import io.rafttsdb.storage.api.TenantSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -137,11 +52,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Wires up the parts of a node. HTTP starts at once; Raft starts on its own thread. */
+/**
+ * A running server. HTTP starts at once, and Raft starts on its own thread.
+ *
+ * <p>The parts are grouped in assemblies, such as {@link WriteAssembly}. An assembly's constructor
+ * builds each of its parts, and registers the part's routes and metrics in the same place. This
+ * class connects the assemblies, and decides the order in which they start and stop.
+ */
 public final class Node implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(Node.class);
-  private static final Path PROC = Path.of("/proc");
   private static final Duration READY_CHECK_PERIOD = Duration.ofMillis(100);
   private static final Duration HTTP_CLOSE_LIMIT = Duration.ofSeconds(5);
 
@@ -149,60 +69,31 @@ public final class Node implements AutoCloseable {
   private final InstantSource clock;
   private final DataDirectory directory;
   private final ActivityTracker tracker;
-  private final Bootstrap bootstrap;
-  private final StartExchange starts;
   private final ShardTable table = new ShardTable();
-  private final SelfHealing healing;
-  private final DiskGauge disk = new DiskGauge();
-  private final ClockGauge clockGauge;
   private final LoopFailures loopFailures = new LoopFailures();
-  private final CpuGauge cpu = new CpuGauge();
-  private final HeapTrimmer trimmer = new HeapTrimmer(() -> table.current().isSplitting());
-  private final ConnectionLimiter connections =
-      new ConnectionLimiter(HttpLimits.DEFAULT.connections(), OpenFiles::left);
-  private final HeadGauge head;
-  private final HeapShares shares;
-  private final PeerMonitor monitor;
-  private final Instruments instruments = new Instruments();
-  private final ShardLocator locator;
-  private final ReadEndpoints queries;
-  private final ShardReadServer shardReads;
-  private final ClusterStore store;
+
+  private final ResourceAssembly resources;
+  private final PeerAssembly peers;
+  private final UsageAssembly usage;
+  private final ClusterAssembly cluster;
+  private final PlacementAssembly placement;
+  private final WriteAssembly writes;
+  private final ReadAssembly reads;
+  private final SettingsAssembly settings;
   private final Rules rules;
-  private final NodeMetrics metrics;
-  private final Senders senders;
-  private final TenantUsage tenants;
-  private final VitalsRecorder vitals;
-  private final WriteEndpoint write;
-  private final SettingsEndpoint settings;
-  private final SettingsEdits edits;
-  private final HaEndpoint replicas;
-  private final @Nullable NodeSecurity security;
-  private final PeerTransport transport;
-  private final PeerClient peers;
-  private final ShardJobs shardJobs;
-  private final BackupEndpoints backups;
-  private final BackupSchedule backupSchedule;
-  private final MembersEndpoints members;
-  private final OtherClusterWatch otherClusters;
-  private final ShardMembershipReconciler shardMembers;
-  private final PlacementMetrics placementMetrics;
-  private final PlannerLoop planner;
-  private final RetentionLoop retention;
-  private final SplitCoordinator splits;
-  private final FirstSplit firstSplit;
+  private final BackupAssembly backups;
+  private final DiagnosisAssembly diagnosis;
+
+  private final RaftLifecycle raft;
   private final Router router;
   private final HttpServer server;
-  private final ReplicaReports replicaReports;
-  private final RaftLifecycle raft;
   private final CompletableFuture<NodeEnd> end = new CompletableFuture<>();
   private final Rounds readyWatch = new Rounds("ready-watch", this::logOnceReady);
   private boolean closed;
-  private volatile Supplier<String> recentLog = () -> "this process does not keep its log lines";
 
   /**
-   * Set under the lock of {@link #raft}, which {@link #close} takes before it reads this, and never
-   * afterwards.
+   * Written only under the lock of {@link #raft}, and never after {@link RaftLifecycle#interrupt}.
+   * {@link #stop} reads it after that call, and so sees its final value.
    */
   private @Nullable SelfMonitor selfMonitor;
 
@@ -213,249 +104,189 @@ public final class Node implements AutoCloseable {
       FatalHandler fatal,
       DataDirectory directory,
       ActivityTracker tracker,
-      FreeSpace freeSpace)
+      FreeSpace freeSpace,
+      Supplier<String> recentLog)
       throws IOException, StartRefused, ConfigError {
     this.config = config;
     this.clock = clock;
     this.directory = directory;
     this.tracker = tracker;
+    Path path = directory.path();
+    Router.Builder routes = Router.builder();
+    List<MetricSource> metrics = new ArrayList<>();
 
-    this.clockGauge = new ClockGauge(clock, System::nanoTime);
-    this.security =
-        NodeSecurity.of(
+    this.resources = new ResourceAssembly(config, path, table, clock, metrics);
+    InstantSource agreedClock = resources.clock().agreedClock();
+    UlidSource ulids = new UlidSource(clock, random, resources.clock()::isTrusted);
+    this.peers =
+        new PeerAssembly(config, directory, table, resources.clock(), random, routes, metrics);
+    this.usage = new UsageAssembly(table, clock, metrics);
+    this.cluster =
+        new ClusterAssembly(
             config,
-            this::ownHosts,
-            this::isAlone,
-            directory.path().resolve(DataDirectory.ISSUER_KEYS),
-            new TokenClock(clockGauge.agreedClock(), clockGauge::isAgreed, System::nanoTime));
-    this.transport = new PeerTransport(security == null ? null : security.ofClient());
-    this.peers = new PeerClient(transport);
-    this.bootstrap = Bootstrap.of(config, directory, random, peers);
-    this.starts = new StartExchange(directory.path(), bootstrap, table, random, peers, fatal);
-    this.healing = new SelfHealing(config, bootstrap, starts, table, disk, clock);
-
-    this.head = new HeadGauge(table::localReplicas, config.headBytesMax(), System::nanoTime);
-    this.shares = shares(config, table);
-    this.monitor =
-        new PeerMonitor(
+            path,
             table,
-            peers,
-            starts,
-            diskMonitor(freeSpace, random),
-            clockGauge,
-            head,
-            config.leaderPriority());
-
-    HaActivity activity = new HaActivity(System::nanoTime);
-    this.write =
-        new WriteEndpoint(
-            table, clockGauge.agreedClock(), head, this::refusal, transport, activity, instruments);
-    this.store = new ClusterStore(table, transport, new TransactionAppender(head, clock));
-    ShardLeaders leaders = new ShardLeaders(table, transport);
-    UlidSource names = new UlidSource(clock, random, clockGauge::isTrusted);
-    this.retention = new RetentionLoop(table, transport, names::trustedNowMs);
-    this.locator = new ShardLocator(table, transport, config.queries().isRemoteShardsOnly());
-    this.queries =
-        new ReadEndpoints(
-            table,
-            locator,
+            peers.bootstrap(),
+            peers.transport(),
+            peers.client(),
+            peers.security(),
+            freeSpace,
+            resources.disk(),
+            resources.clock(),
+            resources.cpu(),
+            resources.head(),
             clock,
-            config.features(),
-            config.queries(),
-            config.slowQueryThreshold(),
-            config.queryCacheBytesMax(),
-            () -> shares.readBytesMax(write.writer().labelCache().bytes()));
-    DeletionForecast forecast =
-        new DeletionForecast(
-            retention::history, new SeriesSearch(queries), clockGauge.agreedClock());
+            random,
+            fatal,
+            this::end,
+            routes,
+            metrics);
+    this.placement =
+        new PlacementAssembly(
+            config,
+            table,
+            cluster.store(),
+            peers.bootstrap(),
+            peers.transport(),
+            peers.client(),
+            cluster.monitor(),
+            ulids,
+            routes,
+            metrics);
+    this.writes =
+        new WriteAssembly(
+            table,
+            peers.transport(),
+            resources.head(),
+            resources::writeRefusal,
+            clock,
+            agreedClock,
+            usage.instruments(),
+            routes,
+            metrics);
+    this.reads =
+        new ReadAssembly(
+            config,
+            table,
+            peers.transport(),
+            () -> resources.heap().readBytesMax(writes.labelCacheBytes()),
+            usage.queryCosts(),
+            clock,
+            random,
+            routes,
+            metrics);
+    writes.registerInflux(reads.endpoints(), placement::notReadyReason, routes);
     this.settings =
-        new SettingsEndpoint(
-            table, leaders, store, config.settings(), forecast, head, clockGauge.agreedClock());
-    this.edits =
-        new SettingsEdits(
+        new SettingsAssembly(
             config,
-            DataDirectory.shard(directory.path(), 0),
-            store,
-            settings,
-            forecast,
-            this::isAlone);
-    this.replicas = new HaEndpoint(table, activity, peers, settings, clock);
-    this.shardReads = queries.shardServer(locator.served(), random);
-    this.rules =
-        new Rules(
+            path,
             table,
-            store,
-            queries.ofRules(),
-            new PromQl(QueryLimits.DEFAULT, config.features()),
-            clockGauge,
-            monitor::answering,
-            new RuleFileLoader.Source(config.ruleFiles(), directory.path()),
-            (security == null ? "http://" : "https://") + config.self().http(),
-            config.alertmanagers(),
-            tracker);
-
-    this.shardJobs = new ShardJobs(table, transport, monitor::answering);
-    Backups localBackups =
-        new Backups(directory.path(), table, shardJobs, peers, disk, clock, shares.background());
-    this.backups =
-        new BackupEndpoints(
-            table,
-            localBackups,
-            shardJobs,
-            peers,
-            retention::freeBytes,
-            directory.path(),
+            cluster.store(),
+            cluster.leaders(),
+            peers.client(),
+            peers::isAlone,
+            placement.retention(),
+            reads.endpoints(),
+            writes.haActivity(),
+            resources.head(),
             clock,
-            disk,
-            config.adminApi(),
-            config.backups().isApiEnabled() || security != null);
-    this.backupSchedule =
-        new BackupSchedule(config.backups(), localBackups, bootstrap, table, disk, clock, random);
-    this.members =
-        new MembersEndpoints(bootstrap, store, peers, monitor, leaders, clockGauge.agreedClock());
-    this.otherClusters = new OtherClusterWatch(bootstrap, table, peers);
-    this.shardMembers = new ShardMembershipReconciler(store, peers, monitor);
-    this.placementMetrics = new PlacementMetrics(table);
-    this.planner = new PlannerLoop(store, peers, monitor, placementMetrics::observe);
-    ConfiguredScale scale =
-        new ConfiguredScale(config.shards(), config.replicas(), bootstrap::foundedCounts);
-    this.splits = new SplitCoordinator(table, store, peers, scale);
-    this.firstSplit = new FirstSplit(table, scale);
-
-    this.replicaReports = new ReplicaReports(table, disk, head, cpu, config.zone());
-    this.tenants =
-        new TenantUsage(
-            new HttpMetrics(instruments), () -> TenantSettings.in(table.settings()), clock);
-    queries.usage().reportTo(tenants::queried);
-    this.senders = new Senders(tenants, instruments, clock);
-    this.vitals =
-        new VitalsRecorder(
-            config.name(),
-            config.insecureAddresses(),
-            table,
-            senders,
-            queries.usage(),
-            disk,
-            this::fileDifferences,
-            clock);
-    this.metrics = metrics();
-
-    this.raft =
-        new RaftLifecycle(
+            agreedClock,
+            routes,
+            metrics);
+    this.rules = buildRules(routes, metrics);
+    this.backups =
+        new BackupAssembly(
             config,
-            healing,
-            bootstrap,
-            starts,
+            path,
             table,
-            transport,
-            new RaftLifecycle.Resources(
-                names,
-                shares.background(),
-                replicaReports,
-                fatal,
-                () -> cpu.measured().delaysMessages(),
-                security == null ? null : security.ofRaft()),
-            this::monitorItself,
-            this::end);
-    this.router = routes();
+            peers.bootstrap(),
+            peers.transport(),
+            peers.client(),
+            cluster.monitor()::answering,
+            placement.retention(),
+            resources.disk(),
+            resources.heap().background(),
+            clock,
+            random,
+            routes,
+            metrics);
+    this.diagnosis =
+        new DiagnosisAssembly(
+            config,
+            table,
+            peers.transport(),
+            reads.endpoints(),
+            usage.senders(),
+            usage.tenants(),
+            usage.queryCosts(),
+            resources.disk(),
+            loopFailures,
+            placement::notReadyReason,
+            this::fileDifferences,
+            recentLog,
+            clock,
+            routes,
+            metrics);
+
+    this.raft = buildRaft(ulids, fatal);
+    this.router = routes.build();
     this.server = listen(); // last, because requests arrive from here on
   }
 
-  private static HeapShares shares(NodeConfig config, ShardTable table) {
-    HeapPlan plan = HeapPlan.ofThisProcess(config.headBytesMax());
-    long rate = config.blockPolicy().bytesPerSecond();
-    return new HeapShares(
-        plan, table, new BackgroundWork(plan.backgroundJobs(), rate, System::nanoTime));
+  private Rules buildRules(Router.Builder routes, List<MetricSource> metrics) {
+    Rules built =
+        new Rules(
+            table,
+            cluster.store(),
+            reads.endpoints().ofRules(),
+            new PromQl(QueryLimits.DEFAULT, config.features()),
+            resources.clock(),
+            cluster.monitor()::answering,
+            new RuleFileLoader.Source(config.ruleFiles(), directory.path()),
+            ownUrl(),
+            config.alertmanagers(),
+            tracker);
+    built.register(routes);
+    metrics.add(built);
+    return built;
   }
 
-  private DiskMonitor diskMonitor(FreeSpace freeSpace, RandomGenerator random) {
-    return new DiskMonitor(
-        freeSpace,
-        new DiskMonitor.Reserve(
-            RaftLifecycle.limits(config).logRoomBytes(), config.freeBytesMargin()),
-        new Ballast(directory.path(), random, System::nanoTime),
-        disk,
-        reason -> {
-          if (!healing.mayFreeSpace()) {
-            end(new NodeEnd(NodeEnd.Kind.DISK_FULL, reason));
-          }
-        },
-        System::nanoTime);
-  }
-
-  private void collectLoopFailures(MetricSink sink) {
-    loopFailures.forEach((loop, count) ->
-        sink.counter(
-            "raft_tsdb_loop_failures_total",
-            "Rounds of a background loop that ended with an internal error.",
-            count,
-            "loop",
-            loop));
-  }
-
-  private NodeMetrics metrics() {
-    return new NodeMetrics(
-        List.of(
-            security == null ? sink -> {} : security,
-            new ShardMetrics(
-                table,
-                () -> Replacements.notReadyReason(table).isEmpty(),
-                config.headBytesMax(),
-                senders::refusedBeforeLog),
-            senders,
-            tenants,
-            queries.usage(),
-            replicaReports,
-            new ResourceMetrics(disk, clockGauge, cpu, connections, head),
-            monitor,
-            shares,
-            this::collectLoopFailures,
-            write.messageMemory(),
-            instruments,
-            replicas,
-            queries,
-            locator,
-            rules,
-            backupSchedule,
-            shardJobs.endpoint(),
-            splits,
-            placementMetrics,
-            healing,
-            new JvmMetrics(),
-            new ProcessMetrics(PROC),
-            new DiskSize(directory.path()),
-            config.hostMetrics() ? new HostMetrics(PROC) : sink -> {},
-            config.hostMetrics() ? new HostDevices(PROC, directory.path()) : sink -> {}));
+  private RaftLifecycle buildRaft(UlidSource ulids, FatalHandler fatal) {
+    NodeSecurity security = peers.security();
+    return new RaftLifecycle(
+        config,
+        cluster.healing(),
+        peers.bootstrap(),
+        cluster.starts(),
+        table,
+        peers.transport(),
+        ulids,
+        resources.heap().background(),
+        cluster.replicaReports(),
+        () -> resources.cpu().measured().delaysMessages(),
+        security == null ? null : security.ofRaft(),
+        fatal,
+        this::startSelfMonitoring,
+        this::end);
   }
 
   private HttpServer listen() throws IOException {
-    PeerFilter filter = new PeerFilter(() -> bootstrap.identity().peerName(), starts::missed);
+    NodeSecurity security = peers.security();
     return new HttpServer(
         config.httpBind().resolve(),
         router,
-        httpLimits(config),
-        senders,
+        HttpPolicy.limits(config),
+        usage.senders(),
         security == null ? null : security.ofServer(),
         new HttpServer.NodeHooks(
-            filter,
-            connections,
+            new PeerFilter(() -> peers.bootstrap().identity().peerName(), cluster.starts()::missed),
+            resources.connections(),
             table::isElsewhereBetter,
             tracker,
-            otherSites(),
+            HttpPolicy.otherSites(config, peers::ownHosts),
             new TenantCheck(KnownSettings.tenantLabel(table)),
             table::whyClosed),
-        transport.loops());
-  }
-
-  /** With TLS, the certificate names the hosts. Beyond loopback, the node can't know them all. */
-  private OtherSites otherSites() {
-    if (security != null || !config.httpBind().resolvesToLoopback()) {
-      return new OtherSites(config.allowedOrigins(), null);
-    }
-    List<String> configured = List.of(config.httpBind().host(), config.self().http().host());
-    return new OtherSites(
-        config.allowedOrigins(),
-        () -> Stream.concat(configured.stream(), ownHosts().stream()).toList());
+        peers.transport().loops());
   }
 
   /** Starts a node and returns without waiting for it to join. See {@link FatalHandler}. */
@@ -473,38 +304,31 @@ public final class Node implements AutoCloseable {
       FatalHandler fatal,
       FreeSpace freeSpace)
       throws IOException, StartRefused, ConfigError {
+    return start(
+        config, clock, random, fatal, freeSpace, () -> "this process does not keep its log lines");
+  }
+
+  /** Starts a node whose bug reports include the log lines that {@code recentLog} returns. */
+  public static Node start(
+      NodeConfig config,
+      InstantSource clock,
+      RandomGenerator random,
+      FatalHandler fatal,
+      FreeSpace freeSpace,
+      Supplier<String> recentLog)
+      throws IOException, StartRefused, ConfigError {
     RaftNode.checkRatis();
     DataDirectory directory = DataDirectory.open(config.storagePath(), config.name());
     ActivityTracker tracker = ActivityTracker.open(directory.path(), clock);
     try {
       RaftNode.prepareNativeLibraries(directory.path().resolve(DataDirectory.NATIVE_LIBRARIES));
-      Node node = new Node(config, clock, random, fatal, directory, tracker, freeSpace);
+      Node node = new Node(config, clock, random, fatal, directory, tracker, freeSpace, recentLog);
       log.info(
           "{} listens on {}, data in {}",
           config.name(),
           config.httpBind(),
           directory.path().toAbsolutePath());
-      LoopFailures vital = node.loopFailures.vital(fatal);
-      if (node.security != null) {
-        node.security.start(vital, node.transport::reconnect);
-      }
-      tracker.start(node.loopFailures);
-      node.vitals.start(node.loopFailures);
-      node.cpu.start(node.loopFailures);
-      node.trimmer.start(node.loopFailures);
-      node.monitor.start(vital);
-      node.starts.start(vital);
-      node.members.start(vital);
-      node.otherClusters.start(vital);
-      node.shardMembers.start(vital);
-      node.planner.start(vital);
-      node.retention.start(vital);
-      node.raft.start();
-      node.backupSchedule.start(node.loopFailures);
-      node.edits.start(node.loopFailures);
-      node.rules.start(node.loopFailures);
-      node.splits.start(vital);
-      node.readyWatch.start(node.loopFailures);
+      node.startLoops(fatal);
       return node;
     } catch (IOException | StartRefused | ConfigError | RuntimeException e) {
       tracker.close();
@@ -513,155 +337,65 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /** For those who send clients here, or restart one node after the other. */
-  private String notReadyReason() {
-    String reason = firstSplit.notReadyReason();
-    return reason.isEmpty() ? Replacements.notReadyReason(table) : reason;
+  /** An Error in a loop that is started with {@code vital} ends the node. The others retry. */
+  private void startLoops(FatalHandler fatal) {
+    LoopFailures vital = loopFailures.vital(fatal);
+    peers.startReloadingSecurity(vital);
+    tracker.start(loopFailures);
+    diagnosis.start(loopFailures);
+    resources.start(loopFailures);
+    cluster.start(vital); // measures the free disk space, which must precede opening the logs
+    placement.start(vital);
+    raft.start();
+    backups.start(loopFailures);
+    settings.start(loopFailures);
+    rules.start(loopFailures);
+    placement.startSplitting(vital);
+    readyWatch.start(loopFailures);
   }
 
   /** Polls, because readiness is computed on demand from the state of all shards. */
   private Duration logOnceReady() {
-    if (notReadyReason().isEmpty()) {
+    if (placement.notReadyReason().isEmpty()) {
       String version = Node.class.getPackage().getImplementationVersion();
       log.info(
-          "{} is ready: raft-tsdb {} at {}://{}, TLS is {}",
+          "{} is ready: raft-tsdb {} at {}, TLS is {}",
           config.name(),
           version == null ? "(not from a jar)" : version,
-          security == null ? "http" : "https",
-          config.self().http(),
-          security == null ? "off" : "on");
+          ownUrl(),
+          config.security() == null ? "off" : "on");
       readyWatch.close();
     }
     return READY_CHECK_PERIOD;
   }
 
-  private static HttpLimits httpLimits(NodeConfig config) {
-    HttpLimits defaults = HttpLimits.DEFAULT;
-    HeapPlan heap = HeapPlan.ofThisProcess(config.headBytesMax());
-    int bodyBytes = heap.bodyBytesEach(defaults.bodyBytes());
-    return new HttpLimits(
-        defaults.connections(),
-        defaults.requestsInFlight(),
-        heap.bodyBytes(defaults.bodyBytesInFlight(), bodyBytes),
-        bodyBytes,
-        defaults.lineBytes(),
-        defaults.headerBytes(),
-        defaults.idle());
-  }
-
-  private Router routes() {
-    Router.Builder router = Router.builder();
-    WebPage.register(router, security != null);
-    TenantChoice.register(router, KnownSettings.tenantLabel(table));
-    metrics.register(router);
-
-    write.register(router);
-    new OtlpEndpoint(write.writer(), clock).register(router);
-    new ImportEndpoint(write.writer(), clock).register(router);
-    new InfluxEndpoint(write.writer(), queries, clock, this::notReadyReason).register(router);
-
-    queries.register(router);
-    shardReads.register(router);
-    new ServerStatusEndpoints(config, table::settings, this::damagedBlocks, clock).register(router);
-    new AdminEndpoints(table, queries, transport, clock, config.adminApi()).register(router);
-    backups.register(router);
-    shardJobs.endpoint().register(router);
-
-    rules.register(router);
-
-    new HealthEndpoints(table, this::notReadyReason).register(router);
-    new StatusEndpoint(
-            bootstrap,
-            starts,
-            table,
-            disk,
-            clockGauge,
-            cpu,
-            head,
-            monitor,
-            security,
-            config.leaderPriority())
-        .register(router);
-    OtherNodes others = new OtherNodes(config.name(), table, transport);
-    new DiagnosisEndpoints(
-            others,
-            senders,
-            queries.usage(),
-            new TenantReports(others, tenants, queries),
-            vitals,
-            metrics)
-        .register(router);
-    new BugReportEndpoints(others, () -> recentLog.get(), config.adminApi() || security != null)
-        .register(router);
-    settings.register(router);
-    store.register(router);
-    replicas.register(router);
-    members.register(router);
-    new PlacementEndpoint(table, peers).register(router);
-    new ScaleOutEndpoint(table, store, peers).register(router);
-    new RecoverShardEndpoint(store, peers).register(router);
-
-    new BootstrapEndpoints(bootstrap).register(router);
-    starts.register(router);
-    healing.register(router);
-    replicaReports.register(router, transport);
-    new SnapshotEndpoints(this::servedFiles).register(router);
-    new ConsistencyEndpoints(table, transport).register(router);
-    new CommandEndpoints(table, config.adminApi()).register(router);
-    new LostBlocks(table, shardJobs, peers, config.adminApi()).register(router);
-    return router.build();
-  }
-
-  private List<String> ownHosts() {
-    return bootstrap.identity() instanceof Identity.Joined joined
-        ? Stream.of(joined.self().address().http(), joined.self().address().raft())
-            .map(Address::host)
-            .distinct()
-            .toList()
-        : List.of();
-  }
-
-  private boolean isAlone() {
-    ShardMap shards = table.current();
-    return (shards.isEmpty() ? config.members().size() : shards.members().all().size()) == 1;
+  private String ownUrl() {
+    return (config.security() == null ? "http://" : "https://") + config.self().http();
   }
 
   private List<FileDifference> fileDifferences() {
-    return Stream.of(
-            edits.differences(), splits.difference().stream().toList(), rules.differences())
+    return Stream.of(settings.differences(), placement.differences(), rules.differences())
         .flatMap(List::stream)
         .toList();
   }
 
-  private long damagedBlocks() {
-    return table.localReplicas().stream().mapToLong(each -> each.checks().damagedBlocks()).sum();
-  }
-
-  private Optional<Refusal> refusal() {
-    return disk.refusal().or(clockGauge::refusal);
-  }
-
-  private Optional<ServedFiles> servedFiles(HttpRequest request) {
-    return table.replica(request).map(ShardReplica::servedFiles);
-  }
-
   /**
-   * Starts self-monitoring the first time the node serves. The instance label is the address the
-   * cluster knows the node by, as its configuration may only have a bind address.
+   * Starts self-monitoring the first time the node serves. The instance label is the address by
+   * which the cluster knows the node, since its configuration may have only a bind address.
    */
-  private void monitorItself(Member self) {
+  private void startSelfMonitoring(Member self) {
     Duration interval = config.selfMonitoringInterval();
     if (interval != null && selfMonitor == null) {
       selfMonitor =
           new SelfMonitor(
-              metrics,
+              diagnosis.nodeMetrics(),
               self.httpAddress(),
-              new AbsentNodes(this::memberAddresses, monitor::ledVoters),
+              new AbsentNodes(this::memberAddresses, cluster.monitor()::ledVoters),
               clock,
               () -> table.isReady(),
-              request -> write.writeOwn(request.body()),
-              new LeftoverSeries(queries, table::settings),
-              instruments);
+              request -> writes.remoteWrite().writeOwn(request.body()),
+              new LeftoverSeries(reads.endpoints(), table::settings),
+              usage.instruments());
       selfMonitor.start(interval, loopFailures);
     }
   }
@@ -696,40 +430,35 @@ public final class Node implements AutoCloseable {
     return table.home();
   }
 
-  /** For tests, like {@link #replica}. */
+  /** The shards as this node knows them, for tests. */
   ShardMap shards() {
     return table.current();
   }
 
   ReadEndpoints queries() {
-    return queries;
+    return reads.endpoints();
   }
 
   ShardLocator locator() {
-    return locator;
+    return reads.locator();
   }
 
   Router router() {
     return router;
   }
 
-  /** For bug reports. Only the program knows where the log goes. */
-  public void serveLog(Supplier<String> lines) {
-    recentLog = lines;
-  }
-
   public InetSocketAddress httpAddress() {
     return server.address();
   }
 
-  /** A planned stop: like {@link #close}, after other nodes have taken over its shards. */
+  /** Hands the leadership of its shards to other nodes, and then closes like {@link #close}. */
   public void handOverAndClose() {
-    closeAfter(new Resignation(table, peers)::run);
+    closeAfter(new Resignation(table, peers.client())::run);
   }
 
   /**
    * Stops accepting requests, takes a snapshot and closes the log. The shards that this node leads
-   * need an election, as after its death. Idempotent.
+   * then need an election, as after a crash. Idempotent.
    */
   @Override
   public void close() {
@@ -748,36 +477,40 @@ public final class Node implements AutoCloseable {
         .join();
   }
 
+  /**
+   * Each step runs while everything that it needs still works. The loops need the leaders and the
+   * transport, a request needs Raft, and Raft needs the lock on the data directory.
+   */
   private void stop(Runnable handOver) {
-    table.stopping(); // so that nodes that stop together do not hand over to each other
+    // 1. Announce the stop, so that nodes that stop together do not hand over to each other.
+    table.stopping();
     readyWatch.close();
-    raft.interrupt();
-    backupSchedule.close();
-    shardJobs.endpoint().close();
-    edits.close();
+    raft.interrupt(); // ends a join in progress; replicas that run keep running
+
+    // 2. Stop the background loops. After this, none of them moves a leader back to this node.
+    backups.stop();
+    settings.stop();
     rules.close();
-    splits.close();
-    members.close();
-    otherClusters.close();
-    monitor.close();
-    starts.close();
-    cpu.close();
-    trimmer.close();
-    vitals.close();
-    if (security != null) {
-      security.close();
-    }
-    shardMembers.close();
-    planner.close();
-    retention.close();
+    placement.stopSplitting();
+    cluster.stop();
+    resources.stop();
+    diagnosis.stop();
+    peers.stopReloadingSecurity();
+    placement.stop();
     SelfMonitor self = selfMonitor;
     if (self != null) {
       self.close();
     }
-    handOver.run(); // after the jobs that move leaders, and while writes can still be redirected
+
+    // 3. Hand over the leadership while HTTP still runs, so that writes reach the new leaders.
+    handOver.run();
+
+    // 4. Finish the requests in flight, which use the transport, the tracker and Raft.
     server.close(HTTP_CLOSE_LIMIT);
-    transport.close();
+    peers.transport().close();
     tracker.close();
+
+    // 5. Close Raft, and only then let another process open the directory.
     try {
       raft.close();
       directory.close();

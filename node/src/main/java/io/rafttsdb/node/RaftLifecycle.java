@@ -51,7 +51,7 @@ final class RaftLifecycle implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RaftLifecycle.class);
   private static final Duration BOOTSTRAP_PAUSE = Duration.ofMillis(250);
 
-  /** Enough for three polls, or for one that a hung member has held up. */
+  /** How long a starting node waits to be polled: three polls, or one that a hung member delays. */
   private static final Duration POLLS_WAIT = PeerMonitor.PERIOD.multipliedBy(5);
 
   private final NodeConfig config;
@@ -61,21 +61,18 @@ final class RaftLifecycle implements AutoCloseable {
   private final StartExchange starts;
   private final ShardTable table;
   private final PeerTransport transport;
-  private final Resources resources;
+  private final UlidSource ulids;
+  private final BackgroundWork background;
+  private final ReplicaReports reports;
+  private final BooleanSupplier isShortOfCpu;
+  private final @Nullable RaftTls tls;
+  private final FatalHandler fatal;
   private final Consumer<Member> serving;
   private final Consumer<NodeEnd> end;
   private final Thread thread = Thread.ofPlatform().name("join").daemon().unstarted(this::run);
   private @Nullable RaftNode running;
   private @Nullable ReplicaKeeper keeper;
   private boolean closed;
-
-  record Resources(
-      UlidSource ulids,
-      BackgroundWork background,
-      ReplicaReports reports,
-      FatalHandler fatal,
-      BooleanSupplier isShortOfCpu,
-      @Nullable RaftTls tls) {}
 
   /**
    * Calls {@code serving} once requests reach the replicas, and {@code end} if the node must stop.
@@ -87,7 +84,12 @@ final class RaftLifecycle implements AutoCloseable {
       StartExchange starts,
       ShardTable table,
       PeerTransport transport,
-      Resources resources,
+      UlidSource ulids,
+      BackgroundWork background,
+      ReplicaReports reports,
+      BooleanSupplier isShortOfCpu,
+      @Nullable RaftTls tls,
+      FatalHandler fatal,
       Consumer<Member> serving,
       Consumer<NodeEnd> end) {
     this.config = config;
@@ -97,17 +99,22 @@ final class RaftLifecycle implements AutoCloseable {
     this.starts = starts;
     this.table = table;
     this.transport = transport;
-    this.resources = resources;
+    this.ulids = ulids;
+    this.background = background;
+    this.reports = reports;
+    this.isShortOfCpu = isShortOfCpu;
+    this.tls = tls;
+    this.fatal = fatal;
     this.serving = serving;
     this.end = end;
-    // Before the node answers a coordinator. A trial on one machine is spared the wait.
+    // This must be set before HTTP starts, and so before a founding coordinator can ask this node.
+    // A cluster whose members are all on loopback skips the wait for polls.
     bootstrap.setListening(config.members().stream().anyMatch(each -> !each.raft().isLoopback()));
   }
 
   void start() {
     MembersWarnings.ofListenAddresses(config).forEach(log::warn);
-    thread.setUncaughtExceptionHandler(
-        (_, e) -> resources.fatal.fatal("the thread that runs Raft died", e));
+    thread.setUncaughtExceptionHandler((_, e) -> fatal.fatal("the thread that runs Raft died", e));
     thread.start();
   }
 
@@ -142,14 +149,16 @@ final class RaftLifecycle implements AutoCloseable {
     }
   }
 
-  /** Returns when the identity or the files have changed; false if only an operator can help. */
+  /**
+   * Runs as this member until its identity or its files change. Returns true if the node should
+   * join again, and false if only an operator can help.
+   */
   private boolean runAs(Identity.Joined joined, Deadline polled)
       throws IOException, StartRefused, DirectoryRefused, InterruptedException {
     healing.joined();
     table.waiting("checking the log and the snapshots");
     ReplicaSetups setups =
-        new ReplicaSetups(
-            config, limits(config), joined, transport, healing::roomOf, resources.background);
+        new ReplicaSetups(config, limits(config), joined, transport, healing::roomOf, background);
     StartCheck.Passed checked = check.run(setups).orElse(null);
     if (checked == null) {
       return true;
@@ -165,22 +174,15 @@ final class RaftLifecycle implements AutoCloseable {
     }
     table.waiting("loading the newest snapshot");
     try (HeapWatchdog _ = watchHeap()) {
-      RaftNode started =
-          RaftNode.start(checked.shards(), resources.ulids, resources.fatal, resources.tls);
-      ReplicaKeeper itsKeeper =
+      RaftNode started = RaftNode.start(checked.shards(), ulids, fatal, tls);
+      ReplicaKeeper startedKeeper =
           new ReplicaKeeper(
-              started,
-              table,
-              setups,
-              checked.directories(),
-              resources.reports,
-              starts::beat,
-              resources.fatal);
-      started.watchCpu(resources.isShortOfCpu);
-      serve(started, itsKeeper);
+              started, table, setups, checked.directories(), reports, starts::beat, fatal);
+      started.watchCpu(isShortOfCpu);
+      serve(started, startedKeeper);
       Runnable everySecond =
           () -> {
-            itsKeeper.check();
+            startedKeeper.check();
             healing.checkRunning();
           };
       handleEnd(
@@ -191,7 +193,10 @@ final class RaftLifecycle implements AutoCloseable {
     return true;
   }
 
-  /** The cluster may have grown since this disk was copied, or before it was lost. */
+  /**
+   * Waits for polls from members that this node does not know of. They exist if the cluster grew
+   * after this disk was copied, or before it was lost.
+   */
   private void awaitPolls(Deadline polled) throws InterruptedException {
     if (!polled.isOver()) {
       table.waiting("listening for other members that remember a later state of this node");
@@ -220,12 +225,11 @@ final class RaftLifecycle implements AutoCloseable {
       }
       case HEALING -> {
         leave("setting files aside, to copy them again");
-        if (!isClosed()) { // or Raft still runs
+        if (!isClosed()) { // a closed node has not stopped Raft, which still uses the files
           boolean _ = healing.setAside();
         }
       }
-      case STOPPED ->
-          resources.fatal.fatal("the Raft group (Ratis division) stopped unexpectedly", null);
+      case STOPPED -> fatal.fatal("the Raft group (Ratis division) stopped unexpectedly", null);
     }
   }
 
@@ -272,7 +276,8 @@ final class RaftLifecycle implements AutoCloseable {
             new GroupCommit(config.groupCommitEntriesPerSecond(), config.groupCommitWaitMax()));
   }
 
-  private synchronized void serve(RaftNode started, ReplicaKeeper itsKeeper) throws IOException {
+  private synchronized void serve(RaftNode started, ReplicaKeeper startedKeeper)
+      throws IOException {
     if (closed) {
       started.close();
       return;
@@ -284,8 +289,8 @@ final class RaftLifecycle implements AutoCloseable {
     int voters = shards.members().voters().size();
     MembersWarnings.ofClusterSize(config, voters).ifPresent(log::warn);
     running = started;
-    keeper = itsKeeper;
-    itsKeeper.start();
+    keeper = startedKeeper;
+    startedKeeper.start();
     serving.accept(shards.self());
   }
 

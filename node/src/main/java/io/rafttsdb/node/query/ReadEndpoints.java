@@ -59,6 +59,7 @@ public final class ReadEndpoints implements MetricSource {
   public ReadEndpoints(
       ShardTable table,
       ShardLocator locator,
+      QueryCosts costs,
       InstantSource clock,
       Set<Feature> features,
       QueryPolicy policy,
@@ -70,7 +71,7 @@ public final class ReadEndpoints implements MetricSource {
             Reads.Gate.of(table, locator, clock),
             new MemoryPool(() -> readBytesMax(memoryBytes.getAsLong(), cacheBytesMax)),
             policy,
-            clock),
+            costs),
         () -> RuleSettings.appliedInterval(table),
         clock,
         features,
@@ -167,7 +168,7 @@ public final class ReadEndpoints implements MetricSource {
     return reads;
   }
 
-  /** For the evaluation of rules. */
+  /** Returns the queries that rules run, which share the memory of all other reads. */
   public RuleQueries ofRules() {
     return new RuleQueries(reads, engine, pushDown, subqueryStep);
   }
@@ -227,9 +228,5 @@ public final class ReadEndpoints implements MetricSource {
         "raft_tsdb_queries_refused_total",
         "Read requests rejected at the concurrency limit.",
         permits.refused());
-  }
-
-  public QueryCosts usage() {
-    return reads.queries();
   }
 }

@@ -90,8 +90,8 @@ public final class Reads {
   private final boolean isRemoteShardsOnly;
   private final Map<Kind, Permits> permits = new EnumMap<>(Kind.class);
 
-  Reads(Gate gate, MemoryPool pool, QueryPolicy policy, InstantSource clock) {
-    this.queries = new QueryCosts(clock);
+  Reads(Gate gate, MemoryPool pool, QueryPolicy policy, QueryCosts queries) {
+    this.queries = queries;
     this.gate = gate;
     this.pool = pool;
     this.limits = policy.limits();
@@ -241,10 +241,6 @@ public final class Reads {
 
   MemoryPool memory() {
     return pool;
-  }
-
-  QueryCosts queries() {
-    return queries;
   }
 
   /** This node's limits on its clients' reads; rules have their own. */

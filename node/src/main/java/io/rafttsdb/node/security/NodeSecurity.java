@@ -39,37 +39,38 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
   private final Tokens tokens;
   private final Logins logins;
   private final BooleanSupplier isAlone;
+  private final Runnable reconnect;
   private volatile String flaw = "";
   private final Rounds reloading = new Rounds("security-files", this::reload);
 
-  // Owned by that thread.
-  private Runnable reconnect = () -> {};
+  // Owned by the reloading thread.
   private @Nullable List<String> judgedFor;
   private long checks;
 
   /** Reads the files. {@code hosts} are those at which the other members reach this node. */
   public NodeSecurity(SecurityFiles files, Supplier<List<String>> hosts, BooleanSupplier isAlone)
       throws IOException {
-    this(files, Tokens.none(), hosts, isAlone);
+    this(files, Tokens.none(), hosts, isAlone, () -> {});
   }
 
   private NodeSecurity(
-      SecurityFiles files, Tokens tokens, Supplier<List<String>> hosts, BooleanSupplier isAlone)
+      SecurityFiles files,
+      Tokens tokens,
+      Supplier<List<String>> hosts,
+      BooleanSupplier isAlone,
+      Runnable reconnect)
       throws IOException {
     this.tokens = tokens;
     this.hosts = hosts;
     this.isAlone = isAlone;
+    this.reconnect = reconnect;
     this.keys = new NodeKeys(files, hosts, isAlone);
     this.users = new ReloadedFiles<>(List.of(files.users()), _ -> Users.read(files.users()));
     this.logins = new Logins(users, tokens);
   }
 
-  /**
-   * Begins to reload the files, and runs {@code reconnect} after each change of the certificate or
-   * the CAs.
-   */
-  public void start(LoopFailures failures, Runnable reconnect) {
-    this.reconnect = reconnect;
+  /** Begins to reload the files when they change. */
+  public void start(LoopFailures failures) {
     reloading.startAfter(CHECK_PERIOD, failures);
     tokens.start(failures);
   }
@@ -80,7 +81,7 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
       reconnect.run();
       judgedFor = null;
     }
-    // Time alone can end a flaw, or bring one.
+    // A certificate becomes valid or expires without a change of its file, so judge it again.
     boolean isInDoubt = !flaw.isEmpty() || ++checks % CHECKS_PER_JUDGEMENT == 0;
     if (!isAlone.getAsBoolean() && (!hosts.get().equals(judgedFor) || isInDoubt)) {
       judgeCertificate();
@@ -101,11 +102,17 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
     return isAlone.getAsBoolean() ? "" : flaw;
   }
 
-  /** Returns null if security is not configured. The issuers' keys go to {@code keysDirectory}. */
+  /**
+   * Returns null if security is not configured.
+   *
+   * @param reconnect runs after each change of the certificate or the CAs
+   * @param keysDirectory where the issuers' keys are stored
+   */
   public static @Nullable NodeSecurity of(
       NodeConfig config,
       Supplier<List<String>> hosts,
       BooleanSupplier isAlone,
+      Runnable reconnect,
       Path keysDirectory,
       TokenClock clock)
       throws ConfigError {
@@ -115,7 +122,7 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
     }
     try {
       return new NodeSecurity(
-          files, Tokens.of(config.issuers(), keysDirectory, clock), hosts, isAlone);
+          files, Tokens.of(config.issuers(), keysDirectory, clock), hosts, isAlone, reconnect);
     } catch (IOException e) {
       throw new ConfigError("configuration: raft-tsdb.security: " + explain(e), e);
     }
@@ -148,8 +155,8 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
   }
 
   public SecurityReport report() {
-    boolean isReloading =
-        users.isPending() || keys.files.isPending(); // first, so that the rest is at least as new
+    // Read first, so that a report without a pending reload shows the reloaded files.
+    boolean isReloading = users.isPending() || keys.files.isPending();
     return new SecurityReport(
         usersChecksum(),
         keys.files.get().authorities(),

@@ -27,24 +27,26 @@ public final class QueryCosts implements MetricSource {
 
   private static final long HOUR_MS = Duration.ofHours(1).toMillis();
 
-  /** Besides the present one. */
+  /** The number of past hours that are kept, besides the current one. */
   private static final int HOURS = 3;
 
   /** Above this, the cheaper half of a label's queries in an hour is forgotten. */
   private static final int PER_LABEL_MAX = 400;
 
-  /** Above this in all, the same happens to the label with the most. */
+  /** Above this many queries in an hour, the label with the most forgets its cheaper ones. */
   private static final int PER_HOUR_MAX = 5 * PER_LABEL_MAX;
 
   private final InstantSource clock;
+  private final Consumer<Cost> observer;
 
-  /** The server's limit on requests bounds these. */
+  /** The running queries by id. The server's limit on requests in flight bounds their number. */
   private final Map<String, Run> running = new ConcurrentHashMap<>();
 
-  /** Begins at the time, so that an id from before a restart names no other query. */
+  /**
+   * Starts at the current time in milliseconds, so that an id from before a restart names no other
+   * query.
+   */
   private final AtomicLong ids;
-
-  private volatile Consumer<Cost> observer = _ -> {};
 
   // Guarded by this.
   private final NavigableMap<Long, Hour> byHour = new TreeMap<>();
@@ -52,17 +54,14 @@ public final class QueryCosts implements MetricSource {
   private double seconds;
   private long evicted;
 
-  /** Since this node started. */
+  /** The queries that have ended since this node started. */
   public record Totals(long count, double seconds) {}
 
-  public QueryCosts(InstantSource clock) {
+  /** The observer is told the cost of each query that ends. */
+  public QueryCosts(InstantSource clock, Consumer<Cost> observer) {
+    this.observer = observer;
     this.clock = clock;
     this.ids = new AtomicLong(Math.abs(clock.millis()));
-  }
-
-  /** It is told of each query that ends from now on. */
-  public void reportTo(Consumer<Cost> other) {
-    observer = other;
   }
 
   /** Call it, and {@link Run#end}, on the thread whose interrupt ends the query. */
@@ -137,7 +136,7 @@ public final class QueryCosts implements MetricSource {
     evicted += byHour.computeIfAbsent(expire(), _ -> new Hour()).add(cost);
   }
 
-  /** By the callers' labels, so that one tenant's queries do not push out another's. */
+  /** The costs of one hour, kept by label so that one tenant's queries do not evict another's. */
   private static final class Hour {
     final Map<String, Map<Asked, Cost>> byLabel = new HashMap<>();
     private int size;
@@ -165,7 +164,7 @@ public final class QueryCosts implements MetricSource {
     }
   }
 
-  /** Returns the present hour. */
+  /** Drops the hours that are too old or in the future, and returns the current hour. */
   private long expire() {
     long hour = clock.millis() / HOUR_MS;
     byHour.keySet().removeIf(each -> each < hour - HOURS || each > hour + 1);
@@ -180,7 +179,7 @@ public final class QueryCosts implements MetricSource {
         .toList();
   }
 
-  /** Of one user and one label, unless these are empty. Each id begins with the prefix. */
+  /** Reports the queries of a user and a label; an empty one matches all. Ids get the prefix. */
   public QueryReport report(String user, String label, String idPrefix) {
     Predicate<Asked> isShown =
         asked ->

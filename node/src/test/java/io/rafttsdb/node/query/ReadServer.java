@@ -10,6 +10,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.query.Reads.Gate;
 import io.rafttsdb.node.settings.SettingsTable;
+import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.CutResult;
@@ -83,7 +84,11 @@ final class ReadServer implements AutoCloseable {
   }
 
   static Reads reads(Gate gate, long memoryBytes, QueryPolicy policy) {
-    return new Reads(gate, new MemoryPool(() -> memoryBytes), policy, InstantSource.system());
+    return new Reads(
+        gate,
+        new MemoryPool(() -> memoryBytes),
+        policy,
+        new QueryCosts(InstantSource.system(), _ -> {}));
   }
 
   private static ReadEndpoints endpoints(Gate gate, long memoryBytes, QueryPolicy policy) {

@@ -28,7 +28,8 @@ final class NodeSecurityTest {
     Files.delete(files.privateKey());
     var clock = new TokenClock(InstantSource.system(), () -> true, System::nanoTime);
 
-    assertThatThrownBy(() -> NodeSecurity.of(config, List::of, () -> false, directory, clock))
+    assertThatThrownBy(
+            () -> NodeSecurity.of(config, List::of, () -> false, () -> {}, directory, clock))
         .hasMessageContaining(files.privateKey() + ": no such file")
         .hasMessageNotContaining("Exception");
   }

@@ -59,7 +59,7 @@ final class UsageLimitsTest {
 
   @Test
   void manyQueriesLeaveFewEntriesAndTheCostliest() {
-    QueryCosts queries = new QueryCosts(CLOCK);
+    QueryCosts queries = new QueryCosts(CLOCK, _ -> {});
     QueryCosts.Run slow = queries.begin(asked("slow"));
     for (int i = 0; i < MANY; i++) {
       queries.begin(asked("up + " + i)).end(false);
@@ -85,7 +85,7 @@ final class UsageLimitsTest {
   @Test
   void aTenantsFloodPushesNoOtherOffTheLists() {
     Senders senders = new Senders(_ -> {}, new Instruments(), CLOCK);
-    QueryCosts queries = new QueryCosts(CLOCK);
+    QueryCosts queries = new QueryCosts(CLOCK, _ -> {});
     int few = 15;
     for (int i = 0; i < MANY; i++) {
       writeAndQuery(
@@ -99,7 +99,7 @@ final class UsageLimitsTest {
   @Test
   void manyTenantsLeaveFewEntries() {
     Senders senders = new Senders(_ -> {}, new Instruments(), CLOCK);
-    QueryCosts queries = new QueryCosts(CLOCK);
+    QueryCosts queries = new QueryCosts(CLOCK, _ -> {});
     for (int i = 0; i < 21_000; i++) {
       writeAndQuery(new Caller("", "tenant=" + i % 500, "", "agent " + i), senders, queries);
     }
