@@ -17,10 +17,13 @@ import io.rafttsdb.node.http.AccessCheck;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.query.ReadParameters;
+import io.rafttsdb.node.shard.RequestRelay;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.FailureText;
@@ -34,8 +37,10 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * The admin API for backups and imports. {@code /api/v1/admin/tsdb/snapshot} creates, lists and
@@ -52,10 +57,13 @@ public final class BackupEndpoints {
   private static final String SNAPSHOT = "/api/v1/admin/tsdb/snapshot";
   private static final String IMPORT = "/api/v1/admin/tsdb/import";
   private static final String RESTORE = "/api/v1/admin/tsdb/restore";
-  private static final String UPLOAD = Uploads.PATH;
+
   private static final String OWNER = "owner";
   private static final String OWNED = "owned";
   private static final String EXTRA_LABEL = "extra_label";
+
+  /** A member's name, or its name and incarnation with a dash between them. */
+  private static final String NODE = "node";
 
   /**
    * A parsed JSON token takes about 50 bytes, so a sent description gets a twentieth of the heap.
@@ -68,7 +76,7 @@ public final class BackupEndpoints {
   private final DiskGauge disk;
   private final AdminApi admin;
   private final AdminApi backupApi;
-  private final TransferRelay relay;
+  private final RequestRelay relay;
 
   /** One backup and one import run at a time, for minutes; other requests only get a refusal. */
   private final Permits permits = new Permits("backups", 4);
@@ -100,7 +108,7 @@ public final class BackupEndpoints {
     this.uploads = new Uploads(data);
     this.imports = new Imports(table, jobs, uploads, peers, room, clock);
     this.disk = disk;
-    this.relay = new TransferRelay(table, peers.transport());
+    this.relay = new RequestRelay(table, peers.transport());
     this.admin = new AdminApi(table, isOpen);
     this.backupApi = new AdminApi(table, isOpen || allowsBackups);
     backups.sweep();
@@ -149,11 +157,11 @@ public final class BackupEndpoints {
             SNAPSHOT + "/file",
             Access.BACKUP,
             onItsNode(backupApi, limited(filePermits, this::piece)))
-        .add("GET", RemoteShares.PATH, Access.NODES, limited(sharePermits, this::pieceOfShare))
-        .add("DELETE", RemoteShares.PATH, Access.NODES, handler(this::deleteShare))
         .add("GET", RESTORE, Access.ADMIN, onItsNode(admin, limited(permits, this::catalog)))
-        .add("GET", UPLOAD, Access.ADMIN, onItsNode(admin, handler(this::uploaded)))
-        .add("POST", UPLOAD, Access.ADMIN, onItsNode(admin, handler(this::upload)));
+        .add("GET", Uploads.ROUTE.path(), Access.ADMIN, onItsNode(admin, handler(this::uploaded)));
+    Uploads.ROUTE.register(router, onItsNode(admin, handler(this::upload)));
+    RemoteShares.READ.register(router, limited(sharePermits, this::pieceOfShare));
+    RemoteShares.DELETE.register(router, handler(this::deleteShare));
   }
 
   /**
@@ -173,16 +181,42 @@ public final class BackupEndpoints {
     };
   }
 
-  /** A node that would refuse the request itself does not pass it on either. */
+  /**
+   * An upload or a backup lives on one node, but a load balancer sends each request to any. So a
+   * request names its node, and the others relay it, unless they would refuse it themselves. The
+   * server has checked the user's role by then.
+   */
   private Router.Handler onItsNode(AdminApi api, Router.Handler here) {
     return request -> {
       try {
-        Optional<HttpReply> passed = api.isEnabled() ? relay.pass(request) : Optional.empty();
+        Optional<HttpReply> passed = api.isEnabled() ? relayIfElsewhere(request) : Optional.empty();
         return passed.isPresent() ? passed.get() : here.handle(request);
       } catch (ApiError e) {
         return PrometheusApi.error(e);
       }
     };
+  }
+
+  /** Empty if the request is for this node. */
+  private Optional<HttpReply> relayIfElsewhere(HttpRequest request)
+      throws ApiError, InterruptedException {
+    String name = Objects.requireNonNullElse(request.parameter(NODE), "");
+    Predicate<Member> isMeant = each -> each.id().equals(name) || each.name().equals(name);
+    if (name.isEmpty() || isMeant.test(ReadyShards.of(relay.table()).self())) {
+      return Optional.empty();
+    }
+    PeerAddress node =
+        relay
+            .find(isMeant)
+            .orElseThrow(() -> ApiError.badParameter(NODE, "the cluster has no member " + name));
+    try {
+      return Optional.of(relay.transfer(node, request, parameter -> !parameter.equals(NODE)));
+    } catch (IOException e) {
+      throw ApiError.unavailable(
+          node.name().member()
+              + ", which has this transfer, does not answer: "
+              + FailureText.of(e));
+    }
   }
 
   private ShardMap shardsForBackup() throws ApiError {

@@ -1,10 +1,20 @@
 package io.rafttsdb.node.backup;
 
+import static io.rafttsdb.node.http.HttpStatus.ACCEPTED;
+import static io.rafttsdb.node.http.HttpStatus.BAD_REQUEST;
+import static io.rafttsdb.node.http.HttpStatus.CONFLICT;
+import static io.rafttsdb.node.http.HttpStatus.UNAVAILABLE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerMessage;
+import io.rafttsdb.node.peer.PeerRoute;
+import io.rafttsdb.node.peer.PeerRoute.None;
+import io.rafttsdb.node.peer.QuestionFormat;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.ShardTable.ShardHandler;
@@ -18,9 +28,9 @@ import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -28,6 +38,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,18 +48,72 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommandEndpoints {
 
-  static final String FREEZE = "/api/v1/cluster/freeze";
-  static final String RESTORE = "/api/v1/cluster/restore";
-  static final String ENTER = "/api/v1/cluster/blocks/enter";
-  static final String CONFIRM = "/api/v1/cluster/blocks/confirm";
-  static final String STAGE = "/api/v1/cluster/blocks/stage";
-  static final String DROP = "/api/v1/cluster/blocks/drop";
-  static final int UNDERWAY = 202;
-  static final int REFUSED = 409;
-  private static final int BAD_REQUEST = 400;
-  private static final int UNAVAILABLE = 503;
+  /** Longer than a leader change takes. */
+  private static final Duration COMMAND_LIMIT = Duration.ofSeconds(30);
+
+  /** Longer than a node takes to answer that it is still fetching. */
+  private static final Duration STAGE_LIMIT = Duration.ofMinutes(1);
+
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(10);
   private static final Duration DOWNLOAD_POLL = Duration.ofMillis(250);
+
+  static final Command<Ulid> FREEZE =
+      new Command<>(
+          route("freeze", Access.ADMIN).asks(ulidIn("name")),
+          (leader, name) -> leader.proposals().freeze(name));
+
+  static final Command<Restore> RESTORE =
+      new Command<>(
+          route("restore", Access.NODES).asks(new QuestionFormat<>(Restore::addTo, Restore::read)),
+          (leader, asked) -> leader.proposals().restore(asked.upToMs, asked.newestMs, asked.turns));
+
+  static final Command<BackupBlock> ENTER =
+      new Command<>(
+          route("blocks/enter", Access.NODES)
+              .asks(new QuestionFormat<>(CommandEndpoints::withBlock, CommandEndpoints::block)),
+          (leader, block) -> leader.proposals().importBlock(block));
+
+  static final Command<Ulid> CONFIRM =
+      new Command<>(
+          route("blocks/confirm", Access.NODES).asks(ulidIn("ulid")),
+          (leader, lastPiece) -> leader.proposals().confirmImport(lastPiece));
+
+  static final Command<Ulid> DROP =
+      new Command<>(
+          route("blocks/drop", Access.NODES).asks(ulidIn("ulid")),
+          (leader, block) -> leader.proposals().dropBlock(block));
+
+  static final PeerRoute<Stage, String> STAGE =
+      route("blocks/stage", Access.NODES)
+          .withTimeout(STAGE_LIMIT)
+          .acceptingJson()
+          .asks(
+              new QuestionFormat<>(
+                  (message, asked) -> withBlock(message, asked.block).with("from", asked.sourceId),
+                  request -> new Stage(block(request), text(request, "from"))));
+
+  /** A route to a shard's leader, and what the leader proposes for its question. */
+  record Command<Q>(
+      PeerRoute<Q, String> route, BiFunction<ShardReplica, Q, Future<CommandResult>> proposal) {}
+
+  record Restore(long upToMs, long newestMs, String turns) {
+
+    static PeerMessage addTo(PeerMessage message, Restore asked) {
+      PeerMessage bounded = message.with("newest", asked.newestMs).with("up_to", asked.upToMs);
+      return asked.turns.isEmpty()
+          ? bounded
+          : bounded
+              .withHeader("Content-Type", HttpReply.BINARY)
+              .withBody(asked.turns.getBytes(UTF_8));
+    }
+
+    static Restore read(HttpRequest request) {
+      return new Restore(
+          number(request, "up_to"), number(request, "newest"), new String(request.body(), UTF_8));
+    }
+  }
+
+  record Stage(BackupBlock block, String sourceId) {}
 
   private final ShardTable table;
   private final boolean isOpen;
@@ -61,22 +126,19 @@ public final class CommandEndpoints {
   }
 
   public void register(Router.Builder router) {
-    router
-        .post(FREEZE, Access.ADMIN, handler(CommandEndpoints::freeze))
-        .post(RESTORE, Access.NODES, opened(CommandEndpoints::restore))
-        .post(
-            ENTER,
-            Access.NODES,
-            opened((replica, request) -> reply(replica.proposals().importBlock(block(request)))))
-        .post(CONFIRM, Access.NODES, opened(CommandEndpoints::confirm))
-        .post(DROP, Access.NODES, opened(CommandEndpoints::drop))
-        .post(STAGE, Access.NODES, opened(this::stage));
+    FREEZE.route.register(router, handler(proposing(FREEZE)));
+    for (Command<?> command : List.of(RESTORE, ENTER, CONFIRM, DROP)) {
+      command.route.register(router, opened(proposing(command)));
+    }
+    STAGE.register(
+        router,
+        opened((replica, request) -> STAGE.answer(request, asked -> stage(replica, asked))));
   }
 
   private Router.Handler opened(ShardHandler handler) {
     String refusal =
         "admin APIs disabled on this node: start it with --web.enable-admin-api, or with admin-api = true in its configuration file";
-    return isOpen ? handler(handler) : _ -> HttpReply.text(REFUSED, refusal);
+    return isOpen ? handler(handler) : _ -> HttpReply.text(CONFLICT, refusal);
   }
 
   private Router.Handler handler(ShardHandler handler) {
@@ -89,30 +151,10 @@ public final class CommandEndpoints {
     });
   }
 
-  private static HttpReply freeze(ShardReplica replica, HttpRequest request)
-      throws InterruptedException {
-    return reply(replica.proposals().freeze(Ulid.parse(text(request, "name"))));
-  }
-
-  private static HttpReply restore(ShardReplica replica, HttpRequest request)
-      throws InterruptedException {
-    String turns = new String(request.body(), StandardCharsets.UTF_8);
-    return reply(
-        replica.proposals().restore(number(request, "up_to"), number(request, "newest"), turns));
-  }
-
-  private static HttpReply confirm(ShardReplica replica, HttpRequest request)
-      throws InterruptedException {
-    return reply(replica.proposals().confirmImport(Ulid.parse(text(request, "ulid"))));
-  }
-
-  private static HttpReply drop(ShardReplica replica, HttpRequest request)
-      throws InterruptedException {
-    return reply(replica.proposals().dropBlock(Ulid.parse(text(request, "ulid"))));
-  }
-
-  private static HttpReply reply(Future<CommandResult> proposed) throws InterruptedException {
-    return reply(proposed, ANSWER_LIMIT);
+  private static <Q> ShardHandler proposing(Command<Q> command) {
+    return (replica, request) ->
+        command.route.answer(
+            request, question -> reply(command.proposal.apply(replica, question), ANSWER_LIMIT));
   }
 
   static HttpReply reply(Future<CommandResult> proposed, Duration limit)
@@ -120,7 +162,7 @@ public final class CommandEndpoints {
     try {
       return switch (ReplicaFailure.await(proposed, limit)) {
         case CommandResult.Done _ -> HttpReply.text(200, "done");
-        case CommandResult.Refused(String reason) -> HttpReply.text(REFUSED, reason);
+        case CommandResult.Refused(String reason) -> HttpReply.text(CONFLICT, reason);
         case CommandResult.Sealed _ ->
             HttpReply.text(UNAVAILABLE, "the shard is being split; try again later");
         case CommandResult.Committed _ ->
@@ -133,9 +175,9 @@ public final class CommandEndpoints {
     }
   }
 
-  private HttpReply stage(ShardReplica replica, HttpRequest request) throws InterruptedException {
-    BackupBlock block = block(request);
-    String from = text(request, "from");
+  private HttpReply stage(ShardReplica replica, Stage asked) throws InterruptedException {
+    BackupBlock block = asked.block;
+    String from = asked.sourceId;
     Member source =
         replica.membership().present().all().stream()
             .filter(member -> member.id().equals(from))
@@ -154,7 +196,7 @@ public final class CommandEndpoints {
     try {
       return stagings.await(block.ulid(), staging, ANSWER_LIMIT)
           ? HttpReply.text(200, "staged")
-          : HttpReply.text(UNDERWAY, "the block is still being fetched");
+          : HttpReply.text(ACCEPTED, "the block is still being fetched");
     } catch (IOException e) {
       return HttpReply.text(UNAVAILABLE, String.valueOf(e.getMessage()));
     }
@@ -205,6 +247,20 @@ public final class CommandEndpoints {
     }
   }
 
+  private static PeerRoute<None, String> route(String path, Access access) {
+    return PeerRoute.of("POST", "/api/v1/cluster/" + path, access, COMMAND_LIMIT);
+  }
+
+  private static QuestionFormat<Ulid> ulidIn(String parameter) {
+    return new QuestionFormat<>(
+        (message, ulid) -> message.with(parameter, ulid),
+        request -> Ulid.parse(text(request, parameter)));
+  }
+
+  private static PeerMessage withBlock(PeerMessage message, BackupBlock block) {
+    return QuestionFormat.PARAMETERS.writer().apply(message, blockParameters(block));
+  }
+
   static Map<String, String> blockParameters(BackupBlock block) {
     return Map.of(
         "ulid",
@@ -227,7 +283,7 @@ public final class CommandEndpoints {
         block.encoding().toString());
   }
 
-  static BackupBlock block(HttpRequest request) {
+  private static BackupBlock block(HttpRequest request) {
     return new BackupBlock(
         Ulid.parse(text(request, "ulid")),
         number(request, "min"),
@@ -241,7 +297,7 @@ public final class CommandEndpoints {
         BlockEncoding.parse(text(request, "encoding")));
   }
 
-  static String text(HttpRequest request, String name) {
+  private static String text(HttpRequest request, String name) {
     @Nullable String value = request.parameter(name);
     if (value == null) {
       throw new IllegalArgumentException("parameter " + name + " is missing");
@@ -249,7 +305,7 @@ public final class CommandEndpoints {
     return value;
   }
 
-  static long number(HttpRequest request, String name) {
+  private static long number(HttpRequest request, String name) {
     return Long.parseLong(text(request, name));
   }
 }

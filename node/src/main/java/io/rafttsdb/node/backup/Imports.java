@@ -162,7 +162,8 @@ final class Imports {
   Nothing answerRestore(List<HeldShard> shards, RestoreOrder order)
       throws BackupFailure, IOException, InterruptedException {
     for (HeldShard shard : shards) {
-      commands.restore(shard.replica(), order.upToMs(), order.newestMs(), order.turns());
+      var restore = new CommandEndpoints.Restore(order.upToMs(), order.newestMs(), order.turns());
+      commands.run(shard.replica(), CommandEndpoints.RESTORE, restore);
     }
     return new Nothing();
   }

@@ -5,9 +5,12 @@ import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.HttpStatus;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.peer.PeerRoute;
+import io.rafttsdb.node.peer.QuestionFormat;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonRecords;
@@ -38,12 +41,15 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(JobEndpoint.class);
 
-  static final String PATH = "/api/v1/cluster/shard-job";
-
   private static final int JOBS_MAX = 16;
 
   /** Leaves room for the turns of a backup. */
   private static final int ORDER_BYTES_MAX = 3 << 20;
+
+  /** The answer is the JSON of the job's result. */
+  static final PeerRoute<Order, byte[]> ROUTE =
+      ShardHolder.route("POST", "/api/v1/cluster/shard-job", Access.NODES)
+          .asks(QuestionFormat.json(Order.class, "invalid job", ORDER_BYTES_MAX));
 
   private static final Duration POLL_LIMIT = Duration.ofSeconds(10);
 
@@ -78,7 +84,7 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
   }
 
   public void register(Router.Builder router) {
-    router.post(PATH, Access.NODES, this::answer);
+    ROUTE.register(router, this::answer);
   }
 
   Record runHere(String name, List<HeldShard> shards, Object arguments)
@@ -100,10 +106,13 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
     if (request.body().length > ORDER_BYTES_MAX) {
       return HttpReply.text(413, "a job may have at most " + ORDER_BYTES_MAX + " bytes");
     }
+    return ROUTE.answer(request, this::run);
+  }
+
+  private HttpReply run(Order order) throws InterruptedException {
     try {
-      Order order = JsonRecords.read(request.body(), Order.class);
       return await(order, start(order));
-    } catch (IOException | IllegalArgumentException e) {
+    } catch (IllegalArgumentException e) {
       return HttpReply.text(400, "invalid job: " + e.getMessage());
     } catch (BackupFailure e) {
       return reply(e);
@@ -115,7 +124,7 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
     try {
       reply = HttpReply.json(task.get(POLL_LIMIT.toNanos(), TimeUnit.NANOSECONDS));
     } catch (TimeoutException e) {
-      return HttpReply.text(CommandEndpoints.UNDERWAY, "the job is still running");
+      return HttpReply.text(HttpStatus.ACCEPTED, "the job is still running");
     } catch (CancellationException e) {
       reply = HttpReply.unavailable("this node is stopping");
     } catch (ExecutionException e) {
@@ -135,7 +144,7 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
   private static HttpReply reply(BackupFailure failure) {
     String reason = String.valueOf(failure.getMessage());
     return failure.kind() == Kind.REFUSED
-        ? HttpReply.text(CommandEndpoints.REFUSED, reason)
+        ? HttpReply.text(HttpStatus.CONFLICT, reason)
         : HttpReply.unavailable(reason);
   }
 

@@ -9,10 +9,13 @@ import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.AnswerFormat;
+import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerReply;
+import io.rafttsdb.node.peer.PeerRoute;
+import io.rafttsdb.node.peer.QuestionFormat;
 import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure;
@@ -48,14 +51,22 @@ public final class LostBlocks {
   private static final String LIST = "/api/v1/admin/tsdb/lost_blocks";
   private static final String DROP = "/api/v1/admin/tsdb/drop_block";
 
-  /** Between nodes: the blocks that a node lacks, after a search for the one in {@code ulid}. */
-  private static final String MISSING = "/api/v1/cluster/blocks/missing";
-
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
   private static final Duration LIST_LIMIT = Duration.ofSeconds(20);
 
   /** A search reads each copy of the block in full. */
   private static final Duration SEARCH_LIMIT = Duration.ofHours(2);
+
+  /** The blocks that a node lacks, after a search of its disk if the question names one. */
+  private static final PeerRoute<Optional<Ulid>, Missing> MISSING =
+      PeerRoute.of("POST", "/api/v1/cluster/blocks/missing", Access.NODES, LIST_LIMIT)
+          .acceptingJson()
+          .answers(AnswerFormat.json(Missing.class))
+          .asks(
+              new QuestionFormat<>(
+                  (message, searched) ->
+                      searched.map(ulid -> message.with("ulid", ulid)).orElse(message),
+                  LostBlocks::readSearched));
 
   private final ShardTable table;
   private final ShardJobs jobs;
@@ -81,8 +92,11 @@ public final class LostBlocks {
         .post(
             DROP,
             Access.ADMIN,
-            PrometheusApi.handler(r -> permits.call(Permits.WAIT_MAX, () -> drop(r))))
-        .post(MISSING, Access.NODES, table.handler(LostBlocks::answerMissing));
+            PrometheusApi.handler(r -> permits.call(Permits.WAIT_MAX, () -> drop(r))));
+    MISSING.register(
+        router,
+        table.handler((shard, request) ->
+            MISSING.answer(request, searched -> answerMissing(shard, searched))));
   }
 
   private HttpReply list() throws ApiError, InterruptedException {
@@ -236,7 +250,7 @@ public final class LostBlocks {
   private void drop(ShardReplica shard, ManifestPart part) throws ApiError, InterruptedException {
     BackupFailure failure = null;
     try {
-      new ShardCommands(table, peers).drop(shard, part.ulid());
+      new ShardCommands(table, peers).run(shard, CommandEndpoints.DROP, part.ulid());
     } catch (BackupFailure e) {
       failure = e; // also the answer to a retry of a command that did take effect
     }
@@ -302,10 +316,17 @@ public final class LostBlocks {
       PeerClient peers, Member member, ShardReplica shard, @Nullable Ulid searched)
       throws IOException, InterruptedException {
     PeerReply answer =
-        searched == null
-            ? peers.command(member, shard, MISSING, Map.of(), LIST_LIMIT)
-            : peers.command(member, shard, MISSING, Map.of("ulid", "" + searched), SEARCH_LIMIT);
-    return missingIn(answer);
+        MISSING
+            .with(ShardTable.SHARD_PARAMETER, shard.shard())
+            .withTimeout(searched == null ? LIST_LIMIT : SEARCH_LIMIT)
+            .send(
+                peers.transport(),
+                PeerAddress.of(shard.clusterId(), member),
+                Optional.ofNullable(searched));
+    if (answer.status() != 200) {
+      throw new IOException("status " + answer.status() + ": " + answer.text());
+    }
+    return MISSING.read(answer).missing();
   }
 
   /** Whether another member says that it lacks a block. */
@@ -315,13 +336,6 @@ public final class LostBlocks {
   }
 
   private record Missing(List<String> missing) {}
-
-  private static List<String> missingIn(PeerReply answer) throws IOException {
-    if (answer.status() != 200) {
-      throw new IOException("status " + answer.status() + ": " + answer.text());
-    }
-    return JsonRecords.read(answer.body(), Missing.class).missing();
-  }
 
   /** Catches up first, since a node that lags behind does not know the block. */
   private static List<String> missingHere(ShardReplica shard, @Nullable Ulid searched)
@@ -336,15 +350,18 @@ public final class LostBlocks {
         .toList();
   }
 
-  private static HttpReply answerMissing(ShardReplica shard, HttpRequest request)
-      throws InterruptedException {
+  private static Optional<Ulid> readSearched(HttpRequest request) {
     String ulid = request.parameter("ulid");
     if (ulid != null && !Ulid.isUlid(ulid)) {
-      return HttpReply.text(400, "expected a ULID, got " + ulid);
+      throw new IllegalArgumentException("expected a ULID, got " + ulid);
     }
+    return Optional.ofNullable(ulid).map(Ulid::parse);
+  }
+
+  private static HttpReply answerMissing(ShardReplica shard, Optional<Ulid> searched)
+      throws InterruptedException {
     try {
-      List<String> missing = missingHere(shard, ulid == null ? null : Ulid.parse(ulid));
-      return HttpReply.json(new Missing(missing));
+      return MISSING.reply(new Missing(missingHere(shard, searched.orElse(null))));
     } catch (IOException | ReplicaFailure.Unavailable e) {
       return HttpReply.text(503, FailureText.of(e));
     }

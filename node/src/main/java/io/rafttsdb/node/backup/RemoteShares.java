@@ -1,6 +1,9 @@
 package io.rafttsdb.node.backup;
 
+import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.peer.PeerRoute;
 import io.rafttsdb.node.peer.PiecewiseStream;
+import io.rafttsdb.node.peer.QuestionFormat;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.backup.BackupDirectory;
@@ -30,7 +33,13 @@ final class RemoteShares implements BackupSource, AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(RemoteShares.class);
 
-  static final String PATH = "/api/v1/cluster/backup-share";
+  /** Asks for a {@code file} of the share {@code id}, from an {@code offset}. */
+  static final PeerRoute<Map<String, String>, byte[]> READ =
+      ShardHolder.route("GET", "/api/v1/cluster/backup-share", Access.NODES)
+          .asks(QuestionFormat.PARAMETERS);
+
+  static final PeerRoute<Map<String, String>, byte[]> DELETE =
+      ShardHolder.route("DELETE", READ.path(), Access.NODES).asks(QuestionFormat.PARAMETERS);
 
   private static final int TRIES = 4;
   private static final Duration PAUSE = Duration.ofSeconds(1);
@@ -42,9 +51,9 @@ final class RemoteShares implements BackupSource, AutoCloseable {
 
   private record Share(ShardHolder holder, Ulid id) {
 
-    byte[] send(String method, String parameters)
+    byte[] ask(PeerRoute<Map<String, String>, byte[]> route, Map<String, String> parameters)
         throws BackupFailure, IOException, InterruptedException {
-      return holder.send(method, PATH + "?id=" + id + parameters, new byte[0]);
+      return holder.ask(route.with("id", id), parameters);
     }
   }
 
@@ -120,7 +129,7 @@ final class RemoteShares implements BackupSource, AutoCloseable {
     Share share = find(path).share;
     for (int tries = 1; ; tries++) {
       try {
-        return share.send("GET", "&file=" + path + "&offset=" + offset);
+        return share.ask(READ, Map.of("file", path, "offset", "" + offset));
       } catch (BackupFailure | IOException e) {
         if (tries == TRIES) {
           throw new IOException(
@@ -139,20 +148,21 @@ final class RemoteShares implements BackupSource, AutoCloseable {
 
   /** A node deletes a share that nobody reads, and copying the other shares can take hours. */
   void keepAlive() {
-    tellAll("GET", "&file=" + BackupDirectory.DESCRIPTION + "&offset=" + Long.MAX_VALUE);
+    tellAll(READ, Map.of("file", BackupDirectory.DESCRIPTION, "offset", "" + Long.MAX_VALUE));
   }
 
   /** Deletes the shares. One that can't be reached expires by itself. */
   @Override
   public void close() {
-    tellAll("DELETE", "");
+    tellAll(DELETE, Map.of());
     shares.clear();
   }
 
-  private void tellAll(String method, String parameters) {
+  private void tellAll(
+      PeerRoute<Map<String, String>, byte[]> route, Map<String, String> parameters) {
     for (Share share : shares) {
       try {
-        var _ = share.send(method, parameters);
+        var _ = share.ask(route, parameters);
       } catch (BackupFailure | IOException e) {
         log.warn(
             "failed to reach the temporary backup on {}: {}",

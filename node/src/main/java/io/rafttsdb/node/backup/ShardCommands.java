@@ -1,10 +1,12 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.backup.BackupFailure.Kind;
+import io.rafttsdb.node.backup.CommandEndpoints.Command;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpStatus;
+import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.LeaderRequest;
@@ -15,110 +17,43 @@ import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.backup.BackupBlock;
-import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.concurrent.Future;
-import java.util.function.Function;
 
 /**
- * The client of these endpoints. The commands are idempotent, so they are retried until the
- * timeout.
+ * The client of {@link CommandEndpoints}. The commands are idempotent, so they are retried until
+ * the timeout.
  */
 record ShardCommands(ShardTable table, PeerClient peers) {
 
-  /** Longer than a leader change takes. */
-  private static final Duration COMMAND_LIMIT = Duration.ofSeconds(30);
-
-  /** Longer than a node takes to answer that it is still fetching. */
-  private static final Duration STAGE_LIMIT = Duration.ofMinutes(1);
-
   private static final Duration PAUSE = Duration.ofMillis(250);
 
-  void freeze(ShardReplica replica, Ulid name) throws BackupFailure, InterruptedException {
-    command(
-        replica,
-        leader -> leader.proposals().freeze(name),
-        CommandEndpoints.FREEZE,
-        Map.of("name", "" + name));
-  }
-
-  void restore(ShardReplica replica, long upToMs, long newestMs, String turns)
-      throws BackupFailure, InterruptedException {
-    command(
-        replica,
-        leader -> leader.proposals().restore(upToMs, newestMs, turns),
-        CommandEndpoints.RESTORE,
-        Map.of("up_to", "" + upToMs, "newest", "" + newestMs),
-        turns.getBytes(StandardCharsets.UTF_8));
-  }
-
-  void enter(ShardReplica replica, BackupBlock block) throws BackupFailure, InterruptedException {
-    command(
-        replica,
-        leader -> leader.proposals().importBlock(block),
-        CommandEndpoints.ENTER,
-        CommandEndpoints.blockParameters(block));
-  }
-
-  void confirm(ShardReplica replica, Ulid lastPiece) throws BackupFailure, InterruptedException {
-    command(
-        replica,
-        leader -> leader.proposals().confirmImport(lastPiece),
-        CommandEndpoints.CONFIRM,
-        Map.of("ulid", lastPiece.toString()));
-  }
-
-  void drop(ShardReplica replica, Ulid block) throws BackupFailure, InterruptedException {
-    command(
-        replica,
-        leader -> leader.proposals().dropBlock(block),
-        CommandEndpoints.DROP,
-        Map.of("ulid", block.toString()));
-  }
-
-  private void command(
-      ShardReplica replica,
-      Function<ShardReplica, Future<CommandResult>> here,
-      String path,
-      Map<String, String> parameters)
-      throws BackupFailure, InterruptedException {
-    command(replica, here, path, parameters, new byte[0]);
-  }
-
-  private void command(
-      ShardReplica replica,
-      Function<ShardReplica, Future<CommandResult>> here,
-      String path,
-      Map<String, String> parameters,
-      byte[] body)
+  <Q> void run(ShardReplica replica, Command<Q> command, Q question)
       throws BackupFailure, InterruptedException {
     ShardLeaders leaders = new ShardLeaders(table, peers.transport());
-    Deadline deadline = Deadline.after(COMMAND_LIMIT);
+    Deadline deadline = Deadline.after(command.route().timeout());
     while (true) {
       Duration left = Duration.ofNanos(Math.max(1, deadline.left().toNanos()));
       String failure;
       try {
         LeaderRequest request =
-            LeaderRequest.post(replica.shard(), path, parameters, Repeat.SAFE, left);
+            LeaderRequest.of(
+                replica.shard(), command.route().withTimeout(left), question, Repeat.SAFE);
         HttpReply reply =
             leaders.call(
-                body.length == 0 ? request : request.withBody(body),
-                leader -> CommandEndpoints.reply(here.apply(leader), left));
+                request,
+                leader -> CommandEndpoints.reply(command.proposal().apply(leader, question), left));
         if (reply.status() == 200) {
           return;
         }
         failure = reply.bodyText();
-        if (reply.status() == CommandEndpoints.REFUSED) {
+        if (reply.status() == HttpStatus.CONFLICT) {
           throw new BackupFailure(Kind.REFUSED, failure);
         }
       } catch (StoreUnavailable e) {
         failure = e.getMessage();
       }
-      if (!path.equals(CommandEndpoints.FREEZE) && replica.storage().isSealedOrReleased()) {
+      if (!command.equals(CommandEndpoints.FREEZE) && replica.storage().isSealedOrReleased()) {
         throw BackupFailure.beingSplit(replica.shard());
       }
       boolean isStopped = !table.localReplicas().contains(replica);
@@ -132,12 +67,12 @@ record ShardCommands(ShardTable table, PeerClient peers) {
   /** Has a node fetch a block from this node's replica, and polls until it is done. */
   void stage(Member node, ShardReplica replica, BackupBlock block)
       throws IOException, InterruptedException {
-    Map<String, String> parameters = new HashMap<>(CommandEndpoints.blockParameters(block));
-    parameters.put("from", replica.self().id());
+    var route = CommandEndpoints.STAGE.with(ShardTable.SHARD_PARAMETER, replica.shard());
+    var question = new CommandEndpoints.Stage(block, replica.self().id());
     PeerReply answer;
     do {
-      answer = peers.command(node, replica, CommandEndpoints.STAGE, parameters, STAGE_LIMIT);
-    } while (answer.status() == CommandEndpoints.UNDERWAY);
+      answer = route.send(peers.transport(), PeerAddress.of(replica.clusterId(), node), question);
+    } while (answer.status() == HttpStatus.ACCEPTED);
     if (answer.status() != 200) {
       throw new IOException(node.name() + " responded: " + answer.text());
     }

@@ -1,10 +1,14 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpStatus;
+import io.rafttsdb.node.peer.AnswerFormat;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerReply;
-import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerRoute;
+import io.rafttsdb.node.peer.PeerRoute.None;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.text.JsonRecords;
@@ -22,6 +26,13 @@ record ShardHolder(PeerTransport peers, ShardMap cluster, Member node, List<Inte
   /** A piece of a file, or the description of some 20,000 blocks and 3 MiB of turns. */
   private static final int ANSWER_BYTES_MAX = 19 << 20;
 
+  /** A route with the timeout and the size limit of requests to a holder. */
+  static PeerRoute<None, byte[]> route(String method, String path, Access access) {
+    return PeerRoute.of(method, path, access, ANSWER_LIMIT)
+        .withHeader("Content-Type", HttpReply.BINARY)
+        .answers(AnswerFormat.BYTES.streamed(ANSWER_BYTES_MAX));
+  }
+
   ShardHolder withoutShards() {
     return new ShardHolder(peers, cluster, node, List.of());
   }
@@ -29,35 +40,28 @@ record ShardHolder(PeerTransport peers, ShardMap cluster, Member node, List<Inte
   /** Starts a job of its {@link JobEndpoint}, and polls until it is done. */
   <A extends Record, R extends Record> R run(ShardJob<A, R> job, A arguments)
       throws BackupFailure, IOException, InterruptedException {
-    byte[] order =
-        JsonRecords.toBytes(
-            new JobEndpoint.Order(cluster.home().newUlid(), job.name(), shards, arguments));
+    var order = new JobEndpoint.Order(cluster.home().newUlid(), job.name(), shards, arguments);
     PeerReply answer;
     do {
-      answer = exchange("POST", JobEndpoint.PATH, order);
-    } while (answer.status() == CommandEndpoints.UNDERWAY);
+      answer = JobEndpoint.ROUTE.send(peers, address(), order);
+    } while (answer.status() == HttpStatus.ACCEPTED);
     return JsonRecords.read(bodyOf(answer), job.result());
   }
 
   /** Returns the body of a successful answer. */
-  byte[] send(String method, String target, byte[] body)
+  <Q> byte[] ask(PeerRoute<Q, byte[]> route, Q question)
       throws BackupFailure, IOException, InterruptedException {
-    return bodyOf(exchange(method, target, body));
+    return bodyOf(route.send(peers, address(), question));
   }
 
-  private PeerReply exchange(String method, String target, byte[] body)
-      throws IOException, InterruptedException {
-    PeerRequest request =
-        PeerRequest.of(
-            PeerAddress.of(cluster.clusterId(), node), method, target, body, ANSWER_LIMIT);
-    return peers.stream(request.withHeader("Content-Type", HttpReply.BINARY))
-        .whole(ANSWER_BYTES_MAX);
+  private PeerAddress address() {
+    return PeerAddress.of(cluster.clusterId(), node);
   }
 
   private byte[] bodyOf(PeerReply answer) throws BackupFailure {
     if (answer.status() != 200) {
       throw new BackupFailure(
-          answer.status() == CommandEndpoints.REFUSED ? Kind.REFUSED : Kind.NOT_NOW,
+          answer.status() == HttpStatus.CONFLICT ? Kind.REFUSED : Kind.NOT_NOW,
           node.name() + ": " + answer.text());
     }
     return answer.body();

@@ -227,7 +227,7 @@ final class ShardImport {
                   shard, piece.ulid(), node -> stager.stage(node, shard.replica(), piece));
           staging.awaitMajority();
           unproposed.remove(piece);
-          commands.enter(shard.replica(), piece);
+          commands.run(shard.replica(), CommandEndpoints.ENTER, piece);
           // The voters may have changed just before the entry. This also waits until the entry is
           // applied here, or this node might delete the piece.
           staging.awaitMajority();
@@ -252,7 +252,7 @@ final class ShardImport {
     Optional<Ulid> lastPiece = foreign.toConfirm(position, result);
     try {
       if (lastPiece.isPresent()) {
-        commands.confirm(shard.replica(), lastPiece.get());
+        commands.run(shard.replica(), CommandEndpoints.CONFIRM, lastPiece.get());
         shard.catchUp();
       }
     } catch (BackupFailure e) {

@@ -82,7 +82,7 @@ final class ShareWriter {
     private void capture(List<ShardReplica> replicas) throws BackupFailure, InterruptedException {
       replicas.forEach(replica -> tickets.computeIfAbsent(replica, ShardReplica::requestSnapshot));
       for (Map.Entry<ShardReplica, SnapshotRequests.Ticket> each : tickets.entrySet()) {
-        commands.freeze(each.getKey(), each.getValue().name());
+        commands.run(each.getKey(), CommandEndpoints.FREEZE, each.getValue().name());
       }
       try {
         for (SnapshotRequests.Ticket ticket : tickets.values()) {

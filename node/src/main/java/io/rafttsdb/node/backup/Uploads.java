@@ -1,6 +1,9 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
+import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.peer.PeerRoute;
+import io.rafttsdb.node.peer.QuestionFormat;
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -21,7 +24,12 @@ import org.jspecify.annotations.Nullable;
 /** Blocks uploaded in pieces, kept until they are imported or the node restarts. */
 final class Uploads {
 
-  static final String PATH = "/api/v1/admin/tsdb/upload";
+  /**
+   * Takes a piece of a file, from a client or another node. The parameters say where it belongs.
+   */
+  static final PeerRoute<byte[], byte[]> ROUTE =
+      ShardHolder.route("POST", "/api/v1/admin/tsdb/upload", Access.ADMIN)
+          .asks(QuestionFormat.BYTES);
 
   private static final String DIRECTORY = "uploads";
 
@@ -151,14 +159,14 @@ final class Uploads {
   /** Uploads a block of this node to another. */
   static void send(Path block, Upload upload, ShardHolder to)
       throws BackupFailure, IOException, InterruptedException {
-    String target = PATH + "?block=" + upload.block + "&content=" + upload.content;
+    var route = ROUTE.with("block", upload.block).with("content", "" + upload.content);
     for (String file : Backups.sizes(block.toRealPath(), FILE.asMatchPredicate()).keySet()) {
       try (InputStream in = Files.newInputStream(block.resolve(file))) {
         long offset = 0;
         byte[] piece;
         do {
           piece = in.readNBytes(SENT_BYTES);
-          var _ = to.send("POST", target + "&file=" + file + "&offset=" + offset, piece);
+          var _ = to.ask(route.with("file", file).with("offset", offset), piece);
           offset += piece.length;
         } while (piece.length == SENT_BYTES);
       }

@@ -6,6 +6,7 @@ import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerMessage;
 import io.rafttsdb.promql.ast.Quoting;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
@@ -69,7 +70,7 @@ public record BugReportEndpoints(
     }
     Optional<HttpReply> refusal =
         refusal(request).filter(_ -> target.equals(LOG) || target.equals(THREADS));
-    return refusal.isPresent() ? refusal.get() : nodes.relay(node, "GET", target);
+    return refusal.isPresent() ? refusal.get() : nodes.relay(node, PeerMessage.of("GET", target));
   }
 
   private Optional<HttpReply> refusal(HttpRequest request) {

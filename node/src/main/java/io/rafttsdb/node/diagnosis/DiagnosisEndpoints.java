@@ -12,13 +12,15 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.NodeMetrics;
-import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerMessage;
+import io.rafttsdb.node.peer.PeerRoute;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.node.usage.QueryReport;
 import io.rafttsdb.node.usage.SenderReport;
 import io.rafttsdb.node.usage.SenderReport.Share;
 import io.rafttsdb.node.usage.Senders;
+import io.rafttsdb.node.usage.TenantReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,6 +36,15 @@ public final class DiagnosisEndpoints {
   public static final String CANCEL = QUERIES + "/cancel";
   public static final String TENANTS = "/api/v1/cluster/tenants";
   public static final String OVERVIEW = "/api/v1/cluster/overview";
+
+  private static final PeerRoute<Map<String, String>, SenderReport> SENDERS_ROUTE =
+      OtherNodes.reportRoute(SENDERS, Access.READ_OWN, SenderReport.class);
+  private static final PeerRoute<Map<String, String>, QueryReport> QUERIES_ROUTE =
+      OtherNodes.reportRoute(QUERIES, Access.READ_OWN, QueryReport.class);
+  static final PeerRoute<Map<String, String>, TenantReport> TENANTS_ROUTE =
+      OtherNodes.reportRoute(TENANTS, Access.READ_OWN, TenantReport.class);
+  private static final PeerRoute<Map<String, String>, NodeVitals> OVERVIEW_ROUTE =
+      OtherNodes.reportRoute(OVERVIEW, Access.READ, NodeVitals.class);
 
   private static final String LOCAL = "local";
   private static final String SHARE = "share";
@@ -67,16 +78,14 @@ public final class DiagnosisEndpoints {
   }
 
   public void register(Router.Builder router) {
-    router
-        .get(SENDERS, Access.READ_OWN, limited(this::senders))
-        .get(QUERIES, Access.READ_OWN, limited(this::queries))
-        .get(
-            TENANTS,
-            Access.READ_OWN,
-            PrometheusApi.handler(
-                request -> underPermit(request, () -> tenants.answer(request, isLocal(request)))))
-        .get(OVERVIEW, Access.READ, limited(this::overview))
-        .post(CANCEL, Access.ADMIN, this::cancel);
+    SENDERS_ROUTE.register(router, limited(this::senders));
+    QUERIES_ROUTE.register(router, limited(this::queries));
+    TENANTS_ROUTE.register(
+        router,
+        PrometheusApi.handler(
+            request -> underPermit(request, () -> tenants.answer(request, isLocal(request)))));
+    OVERVIEW_ROUTE.register(router, limited(this::overview));
+    router.post(CANCEL, Access.ADMIN, this::cancel);
   }
 
   @FunctionalInterface
@@ -142,19 +151,9 @@ public final class DiagnosisEndpoints {
 
   private OtherNodes.Answers<SenderReport> gatherSenders(
       String label, String text, Share share, List<String> silent) throws InterruptedException {
-    String query =
-        PeerRequest.query(
-            Map.of(
-                LOCAL,
-                List.of("true"),
-                SHARE,
-                List.of(share.index() + "/" + share.count()),
-                "label",
-                List.of(label),
-                "search",
-                List.of(text)));
-    return nodes.gather(
-        SENDERS + query, SenderReport.class, senders.report(label, text, share), silent);
+    var question =
+        Map.of(SHARE, share.index() + "/" + share.count(), "label", label, "search", text);
+    return nodes.gather(SENDERS_ROUTE, question, senders.report(label, text, share), silent);
   }
 
   private Record queries(HttpRequest request) throws InterruptedException {
@@ -165,13 +164,7 @@ public final class DiagnosisEndpoints {
     if (isLocal(request)) {
       return own;
     }
-    var all =
-        nodes.gather(
-            QUERIES
-                + PeerRequest.query(
-                    Map.of(LOCAL, List.of("true"), "user", List.of(user), "label", List.of(label))),
-            QueryReport.class,
-            own);
+    var all = nodes.gather(QUERIES_ROUTE, Map.of("user", user, "label", label), own);
     return QueryReport.joined(all.byNode().values(), all.silent());
   }
 
@@ -180,7 +173,7 @@ public final class DiagnosisEndpoints {
     if (isLocal(request)) {
       return own;
     }
-    var all = nodes.gather(OVERVIEW + "?" + LOCAL + "=true", NodeVitals.class, own);
+    var all = nodes.gather(OVERVIEW_ROUTE, Map.of(), own);
     return Overview.of(all.byNode(), all.silent(), meaningOfSilence(all.byNode()));
   }
 
@@ -205,7 +198,7 @@ public final class DiagnosisEndpoints {
       return HttpReply.text(400, "expected the id of a running query, such as node1/mjq3x0a1");
     }
     if (!parts[0].equals(nodes.self())) {
-      return nodes.relay(parts[0], "POST", CANCEL + PeerRequest.query(Map.of("id", List.of(id))));
+      return nodes.relay(parts[0], PeerMessage.of("POST", CANCEL).with("id", id));
     }
     return queries.cancel(parts[1])
         ? HttpReply.text(200, "canceled " + id)

@@ -1,14 +1,17 @@
 package io.rafttsdb.node.diagnosis;
 
 import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.peer.AnswerFormat;
 import io.rafttsdb.node.peer.PeerAddress;
-import io.rafttsdb.node.peer.PeerReply;
-import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerMessage;
+import io.rafttsdb.node.peer.PeerRoute;
 import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.node.peer.QuestionFormat;
+import io.rafttsdb.node.shard.RequestRelay;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
@@ -23,7 +26,16 @@ public record OtherNodes(String self, ShardTable table, PeerTransport transport)
 
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
 
-  /** By the names of the nodes. */
+  /** A route on which a node reports about itself alone, given {@code local=true}. */
+  static <A> PeerRoute<Map<String, String>, A> reportRoute(
+      String path, Access access, Class<A> type) {
+    return PeerRoute.of("GET", path, access, ANSWER_LIMIT)
+        .with("local", true)
+        .asks(QuestionFormat.PARAMETERS)
+        .answers(AnswerFormat.json(type));
+  }
+
+  /** The answers by node name, and the names of the nodes that gave none. */
   record Answers<T>(Map<String, T> byNode, List<String> silent) {}
 
   private List<Member> members() {
@@ -31,12 +43,12 @@ public record OtherNodes(String self, ShardTable table, PeerTransport transport)
     return shards.isEmpty() ? List.of() : shards.members().all();
   }
 
-  <T> Answers<T> gather(String target, Class<T> type, T own) throws InterruptedException {
-    return gather(target, type, own, List.of());
+  <Q, T> Answers<T> gather(PeerRoute<Q, T> route, Q question, T own) throws InterruptedException {
+    return gather(route, question, own, List.of());
   }
 
   /** Does not wait again for the nodes that were {@code silent} in an earlier round. */
-  <T> Answers<T> gather(String target, Class<T> type, T own, List<String> silent)
+  <Q, T> Answers<T> gather(PeerRoute<Q, T> route, Q question, T own, List<String> silent)
       throws InterruptedException {
     List<String> others =
         members().stream()
@@ -49,7 +61,7 @@ public record OtherNodes(String self, ShardTable table, PeerTransport transport)
         new TreeMap<>(
             PeerClient.askAll(
                 others.stream().filter(name -> !silent.contains(name)).toList(),
-                name -> JsonRecords.read(call(name, "GET", target).body(), type)));
+                name -> route.ask(transport, addressOf(name), question)));
     answers.put(self, own);
     return new Answers<>(
         answers, others.stream().filter(name -> !answers.containsKey(name)).toList());
@@ -79,27 +91,17 @@ public record OtherNodes(String self, ShardTable table, PeerTransport transport)
         > voters.size() / 2;
   }
 
-  HttpReply relay(String node, String method, String target) throws InterruptedException {
+  HttpReply relay(String node, PeerMessage message) throws InterruptedException {
     try {
-      return call(node, method, target).relayed(List.of());
+      return new RequestRelay(table, transport).toNode(addressOf(node), message, ANSWER_LIMIT);
     } catch (IOException e) {
       return HttpReply.text(502, node + " does not answer: " + FailureText.of(e));
     }
   }
 
-  private PeerReply call(String node, String method, String target)
-      throws IOException, InterruptedException {
-    Member member =
-        members().stream()
-            .filter(each -> each.name().equals(node))
-            .findFirst()
-            .orElseThrow(() -> new IOException("the cluster has no such member"));
-    return transport.call(
-        PeerRequest.of(
-            PeerAddress.of(table.current().clusterId(), member),
-            method,
-            target,
-            new byte[0],
-            ANSWER_LIMIT));
+  private PeerAddress addressOf(String node) throws IOException {
+    return new RequestRelay(table, transport)
+        .find(member -> member.name().equals(node))
+        .orElseThrow(() -> new IOException("the cluster has no such member"));
   }
 }

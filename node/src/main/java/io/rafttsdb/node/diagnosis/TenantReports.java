@@ -7,7 +7,6 @@ import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.UserLabel;
-import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.query.ReadEndpoints;
 import io.rafttsdb.node.usage.TenantReport;
 import io.rafttsdb.node.usage.TenantUsage;
@@ -37,11 +36,7 @@ public record TenantReports(OtherNodes nodes, TenantUsage usage, ReadEndpoints r
       throw ApiError.badParameter("tenant", "expected " + TenantSettings.NAME_FORM);
     }
     var answers =
-        nodes.gather(
-            DiagnosisEndpoints.TENANTS
-                + PeerRequest.query(Map.of("local", List.of("true"), "tenant", List.of(name))),
-            TenantReport.class,
-            usage.report(name));
+        nodes.gather(DiagnosisEndpoints.TENANTS_ROUTE, Map.of("tenant", name), usage.report(name));
     Map<String, TenantReport.Requests> requests = new HashMap<>();
     (name.isEmpty() ? settings.overrides().keySet() : Set.of(name))
         .forEach(each -> requests.put(each, TenantReport.Requests.NONE));

@@ -13,6 +13,9 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.peer.AnswerFormat;
+import io.rafttsdb.node.peer.PeerRoute;
+import io.rafttsdb.node.peer.PeerRoute.None;
 import io.rafttsdb.node.settings.SettingsEndpoint;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -46,6 +49,12 @@ public final class HaEndpoint implements MetricSource {
 
   public static final String PATH = "/api/v1/cluster/ha";
 
+  private static final PeerRoute<None, HaReport> REPORT =
+      PeerRoute.of("GET", PATH, Access.READ, Duration.ofSeconds(3))
+          .with("local", true)
+          .acceptingJson()
+          .answers(AnswerFormat.json(HaReport.class));
+
   private static final Duration PREFERENCE_MAX = Duration.ofDays(7);
 
   private final ShardTable table;
@@ -68,7 +77,8 @@ public final class HaEndpoint implements MetricSource {
   }
 
   public void register(Router.Builder router) {
-    router.get(PATH, Access.READ, this::answer).post(PATH, Access.ADMIN, this::prefer);
+    REPORT.register(router, this::answer);
+    router.post(PATH, Access.ADMIN, this::prefer);
   }
 
   /** This node's view only. */
@@ -93,7 +103,7 @@ public final class HaEndpoint implements MetricSource {
     Map<HaSender, Known> known = local();
     ShardReplica replica = table.home().orElse(null);
     if (replica != null && !"true".equals(request.parameter("local"))) {
-      for (HaReport other : peers.askOthers(replica, PATH + "?local=true", HaReport.class)) {
+      for (HaReport other : peers.gather(replica, REPORT)) {
         read(other).forEach((name, more) -> known.merge(name, more, Known::and));
       }
     }
@@ -101,7 +111,7 @@ public final class HaEndpoint implements MetricSource {
     preferredForMs
         .keySet()
         .forEach(each -> known.putIfAbsent(each, new Known(Long.MAX_VALUE, 0, 0, Map.of())));
-    return HttpReply.json(new HaReport(clusters(known, preferredForMs)));
+    return REPORT.reply(new HaReport(clusters(known, preferredForMs)));
   }
 
   /** The remaining time of each preference. */

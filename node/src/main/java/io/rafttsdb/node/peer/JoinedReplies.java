@@ -1,5 +1,7 @@
 package io.rafttsdb.node.peer;
 
+import static io.rafttsdb.node.http.HttpStatus.OK;
+
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -21,8 +23,6 @@ import java.util.Map;
  * content type, headers and body, as {@link DataOutputStream} writes them.
  */
 public final class JoinedReplies {
-
-  private static final int OK = 200;
 
   private JoinedReplies() {}
 

@@ -46,7 +46,7 @@ public final class PeerReply {
     return new String(body, UTF_8).strip();
   }
 
-  /** The same as this node's own reply, with only the named headers. */
+  /** This reply as one for a client: the status, type and body, and only the named headers. */
   public HttpReply relayed(List<String> names) {
     Map<String, String> kept = new HashMap<>();
     for (String name : names) {

@@ -1,12 +1,8 @@
 package io.rafttsdb.node.peer;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
-import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -49,18 +45,5 @@ public record PeerRequest(
     Map<String, String> more = new HashMap<>(headers);
     more.put(name, value);
     return new PeerRequest(to, method, target, more, body, timeout, watch);
-  }
-
-  /** With its question mark, unless it is empty. */
-  public static String query(Map<String, List<String>> parameters) {
-    StringBuilder query = new StringBuilder();
-    parameters.forEach((name, values) ->
-        values.forEach(value ->
-            query
-                .append(query.isEmpty() ? '?' : '&')
-                .append(URLEncoder.encode(name, UTF_8))
-                .append('=')
-                .append(URLEncoder.encode(value, UTF_8))));
-    return query.toString();
   }
 }

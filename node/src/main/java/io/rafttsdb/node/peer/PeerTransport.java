@@ -44,8 +44,9 @@ public final class PeerTransport implements AutoCloseable {
   static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
 
   /**
-   * So much of an event loop's own delay does not count against a call. A timeout closes
-   * connections, and making new ones would delay a loop that is short of CPU even more.
+   * A call's timeout is extended by the time for which its event loop could not run, up to this
+   * limit. A timeout closes connections, and making new ones would delay a loop that is short of
+   * CPU even more.
    */
   public static final Duration OWN_DELAY_MAX = Duration.ofSeconds(5);
 

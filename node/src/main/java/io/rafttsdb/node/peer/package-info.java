@@ -1,4 +1,6 @@
-/** Carries requests to other nodes, whatever they say. Begin with {@link PeerTransport}. */
+/**
+ * Requests to other nodes. A {@link PeerRoute} declares one, and {@link PeerTransport} carries it.
+ */
 @NullMarked
 package io.rafttsdb.node.peer;
 

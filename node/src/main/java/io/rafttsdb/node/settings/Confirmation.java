@@ -1,6 +1,7 @@
 package io.rafttsdb.node.settings;
 
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpStatus;
 import io.rafttsdb.storage.api.Settings;
 import java.util.List;
 import java.util.Optional;
@@ -25,8 +26,6 @@ public final class Confirmation {
           Settings.TENANT_LABEL.name(),
           SettingsTable.DISTINCT_SOURCES.name());
 
-  private static final int STATUS = 409;
-
   private static final String ENDING =
       "\nNothing was changed. To confirm, add --yes with the command line of 0.5.0 or later, or "
           + PARAMETER
@@ -35,7 +34,7 @@ public final class Confirmation {
   private Confirmation() {}
 
   static HttpReply askFor(List<String> reasons) {
-    return HttpReply.text(STATUS, String.join("\n", reasons) + ENDING);
+    return HttpReply.text(HttpStatus.CONFLICT, String.join("\n", reasons) + ENDING);
   }
 
   /** The lines that say why, if an answer asks for a confirmation. */
@@ -45,7 +44,7 @@ public final class Confirmation {
       return Optional.of(
           "this node runs release 0.4.0, which can't tell what the change would delete");
     }
-    return status == STATUS && text.endsWith(ENDING)
+    return status == HttpStatus.CONFLICT && text.endsWith(ENDING)
         ? Optional.of(text.substring(0, text.length() - ENDING.length()))
         : Optional.empty();
   }

@@ -6,12 +6,14 @@ import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerRoute;
+import io.rafttsdb.node.peer.QuestionFormat;
 import io.rafttsdb.node.settings.SettingsTable.Topic;
 import io.rafttsdb.node.shard.ClusterStore;
-import io.rafttsdb.node.shard.HolderRelay;
 import io.rafttsdb.node.shard.LeaderRequest;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.RequestRelay;
 import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -70,10 +72,13 @@ public record SettingsEndpoint(
   /** Each step of a move changes the table too, and may come first. */
   private static final int PLACEMENT_TRIES_MAX = 10;
 
+  private static final PeerRoute<Map<String, String>, String> CHANGE =
+      PeerRoute.of("POST", PATH, Access.ADMIN, CHANGE_LIMIT).asks(QuestionFormat.PARAMETERS);
+
   public void register(Router.Builder router) {
-    router
-        .get(PATH, Access.READ, new HolderRelay(table, leaders.peers()).around(PATH, this::present))
-        .post(PATH, Access.ADMIN, this::change);
+    router.get(
+        PATH, Access.READ, new RequestRelay(table, leaders.peers()).toHolder(PATH, this::present));
+    CHANGE.register(router, this::change);
   }
 
   private HttpReply present(HttpRequest request) throws IOException {
@@ -270,11 +275,9 @@ public record SettingsEndpoint(
   /** Makes a change that this node has checked; {@code typed} is the same as a request names it. */
   HttpReply changeConfirmed(SettingsChange change, Map<String, String> typed)
       throws IOException, StoreUnavailable, InterruptedException {
-    Map<String, List<String>> parameters = new LinkedHashMap<>();
-    typed.forEach((name, text) -> parameters.put(name, List.of(text)));
-    parameters.put(Confirmation.PARAMETER, List.of("true"));
     return leaders.call(
-        LeaderRequest.asClient(Placement.HOME_SHARD, PATH, parameters, CHANGE_LIMIT),
+        LeaderRequest.asClient(
+            Placement.HOME_SHARD, CHANGE.with(Confirmation.PARAMETER, true), typed),
         leader -> configure(leader, change));
   }
 

@@ -1,5 +1,9 @@
 package io.rafttsdb.node.shard;
 
+import static io.rafttsdb.node.http.HttpStatus.CONFLICT;
+import static io.rafttsdb.node.http.HttpStatus.OK;
+import static io.rafttsdb.node.http.HttpStatus.UNPROCESSABLE;
+
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.UnknownFormat;
@@ -8,7 +12,9 @@ import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerRoute;
 import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.node.peer.QuestionFormat;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
@@ -19,7 +25,6 @@ import io.rafttsdb.storage.api.Transaction.Outcome;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -33,7 +38,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClusterStore(ShardTable table, PeerTransport peers, Proposer proposer) {
 
-  private static final String PATH = "/api/v1/cluster/transaction";
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
   /** No larger transaction fits into the log, so none is decoded. */
@@ -42,18 +46,25 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
   /** The store holds no more keys, so no transaction needs more conditions or changes. */
   private static final int KEYS_MAX = 100_000;
 
-  /** Without this parameter, a leader of release 0.4.0 gives no reasons for refused samples. */
-  private static final String REASONS_PARAMETER = "reasons";
+  /**
+   * Takes an encoded log entry. Replies 409 if a conflicting transaction came first, and 422 to one
+   * that is refused. Without {@code reasons}, a leader of release 0.4.0 gives none for refused
+   * samples.
+   */
+  private static final PeerRoute<byte[], String> COMMIT =
+      PeerRoute.of("POST", "/api/v1/cluster/transaction", Access.ADMIN, LIMIT)
+          .with("reasons", true)
+          .withHeader("Content-Type", HttpReply.BINARY)
+          .asks(QuestionFormat.BYTES);
 
   private static final String HEAD_FULL =
       "the Head has no room for new series (storage.head-bytes-max)";
 
-  private static final int TAKEN = 200;
-  private static final int OVERTAKEN = 409;
-  private static final int REFUSED = 422;
-
   private static final String TOO_LARGE =
       "a log entry may have at most " + ShardReplica.COMMAND_BYTES_MAX + " bytes";
+
+  private static final HttpReply SEALED =
+      HttpReply.text(ShardLeaders.SEALED, "the shard is being split; try again later");
 
   /** Appends a transaction to the log on the leader, without samples that it has no room for. */
   @FunctionalInterface
@@ -66,7 +77,7 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
   public record Proposal(Future<Outcome> outcome, int withoutRoom, int tooOld) {}
 
   public void register(Router.Builder router) {
-    router.post(PATH, Access.ADMIN, this::answer);
+    COMMIT.register(router, this::answer);
   }
 
   /** A linearizable read: includes everything acknowledged before the call. */
@@ -147,73 +158,61 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
         transaction.conditions().isEmpty() && transaction.changes().isEmpty()
             ? Repeat.SAFE
             : Repeat.NEVER;
-    LeaderRequest request =
-        LeaderRequest.post(shard, PATH, Map.of(REASONS_PARAMETER, "true"), repeat, LIMIT);
+    LeaderRequest request = LeaderRequest.of(shard, COMMIT, entry, repeat);
     HttpReply reply =
-        new ShardLeaders(table, peers)
-            .call(request.withBody(entry), leader -> take(leader, transaction).toReply());
-    return read(new Answer(reply.status(), reply.bodyText()));
+        new ShardLeaders(table, peers).call(request, leader -> take(leader, transaction));
+    return read(reply.status(), reply.bodyText());
   }
 
   /**
-   * The leader's reply, local or over HTTP: the number of rejected samples and a line for each of
-   * their reasons, or the reason for failure.
+   * Reads the leader's reply: the number of rejected samples and a line for each of their reasons,
+   * or the reason for failure.
    */
-  private record Answer(int status, String text) {
-    static final Answer SEALED =
-        new Answer(ShardLeaders.SEALED, "the shard is being split; try again later");
-
-    HttpReply toReply() {
-      return HttpReply.text(status, text);
-    }
-  }
-
-  private static Committed read(Answer answer) throws StoreUnavailable {
-    return switch (answer.status) {
-      case TAKEN -> {
-        List<String> lines = answer.text.lines().toList();
+  private static Committed read(int status, String text) throws StoreUnavailable {
+    return switch (status) {
+      case OK -> {
+        List<String> lines = text.lines().toList();
         yield new Committed(
             true, Integer.parseInt(lines.getFirst()), lines.subList(1, lines.size()));
       }
-      case OVERTAKEN -> new Committed(false, 0, List.of());
-      case REFUSED -> throw new IllegalArgumentException(answer.text);
-      case ShardLeaders.SEALED ->
-          throw new StoreUnavailable(answer.text, StoreUnavailable.Kind.SEALED);
-      default -> throw new StoreUnavailable(answer.text);
+      case CONFLICT -> new Committed(false, 0, List.of());
+      case UNPROCESSABLE -> throw new IllegalArgumentException(text);
+      case ShardLeaders.SEALED -> throw new StoreUnavailable(text, StoreUnavailable.Kind.SEALED);
+      default -> throw new StoreUnavailable(text);
     };
   }
 
-  private Answer take(ShardReplica home, Transaction transaction) throws InterruptedException {
+  private HttpReply take(ShardReplica home, Transaction transaction) throws InterruptedException {
     if (transaction.samples() != null && home.storage().isSealedOrReleased()) {
-      return Answer.SEALED;
+      return SEALED;
     }
     Proposal proposal;
     try {
       proposal = proposer.propose(home, transaction);
     } catch (TimeoutException e) {
-      return new Answer(503, String.valueOf(e.getMessage()));
+      return HttpReply.text(503, String.valueOf(e.getMessage()));
     }
     try {
       return switch (ReplicaFailure.await(proposal.outcome, LIMIT)) {
         case Outcome.Taken(long _, AppendResult samples) -> taken(proposal, samples);
-        case Outcome.Overtaken(String key) -> new Answer(OVERTAKEN, key);
-        case Outcome.Sealed _ -> Answer.SEALED;
-        case Outcome.Refused(String reason) -> new Answer(REFUSED, reason);
+        case Outcome.Overtaken(String key) -> HttpReply.text(CONFLICT, key);
+        case Outcome.Sealed _ -> SEALED;
+        case Outcome.Refused(String reason) -> HttpReply.text(UNPROCESSABLE, reason);
       };
     } catch (TimeoutException e) {
-      return new Answer(
+      return HttpReply.text(
           503,
           "timed out waiting for a majority to commit the transaction after "
               + LIMIT.toSeconds()
               + " s");
     } catch (ReplicaFailure e) {
       return e instanceof ReplicaFailure.TooLarge
-          ? new Answer(REFUSED, TOO_LARGE)
-          : new Answer(503, String.valueOf(e.getMessage()));
+          ? HttpReply.text(UNPROCESSABLE, TOO_LARGE)
+          : HttpReply.text(503, String.valueOf(e.getMessage()));
     }
   }
 
-  private static Answer taken(Proposal proposal, @Nullable AppendResult samples) {
+  private static HttpReply taken(Proposal proposal, @Nullable AppendResult samples) {
     long refused = (long) proposal.withoutRoom + proposal.tooOld;
     Set<String> reasons = new TreeSet<>();
     if (proposal.withoutRoom > 0) {
@@ -226,14 +225,14 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
       refused += judged.refusedCount();
       judged.refused().forEach(each -> reasons.add(each.reason().words()));
     }
-    return new Answer(TAKEN, (refused + "\n" + String.join("\n", reasons)).strip());
+    return HttpReply.text(OK, (refused + "\n" + String.join("\n", reasons)).strip());
   }
 
   private HttpReply answer(HttpRequest request) throws InterruptedException {
     int length = request.body().length;
     if (length > ENTRY_BYTES_MAX) {
       return HttpReply.text(
-          REFUSED,
+          UNPROCESSABLE,
           "expected a transaction of at most " + ENTRY_BYTES_MAX + " bytes, got " + length);
     }
     LogCommand command;
@@ -257,6 +256,6 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
     if (replica == null || !LeaderWait.leads(replica, Deadline.after(LIMIT))) {
       return ShardLeaders.misdirected(shards, shard);
     }
-    return take(replica, transaction).toReply();
+    return take(replica, transaction);
   }
 }

@@ -3,6 +3,7 @@ package io.rafttsdb.node.shard;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerRoute;
 import io.rafttsdb.node.peer.PeerTransport;
 import java.io.IOException;
 import java.time.Duration;
@@ -10,13 +11,13 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends a call once the node that was asked no longer leads and has also fallen silent. While it
- * runs, it will tell the outcome, and the request itself may have moved the leadership. Owned by
- * the call's event loop.
+ * Ends a call once the node that was asked has lost the leadership and also stops answering probes.
+ * The loss alone is not enough: the request itself may have moved the leadership, and a running
+ * node still reports the outcome. Owned by the call's event loop.
  */
 final class FormerLeaderWatch implements PeerRequest.Watch {
 
-  private static final Duration SILENCE_MAX = Duration.ofSeconds(3);
+  private static final Duration SILENCE_MAX = PeerRoute.HEALTHY.timeout();
 
   private final PeerRequest.Watch whileLeading;
   private final PeerTransport peers;
@@ -43,7 +44,7 @@ final class FormerLeaderWatch implements PeerRequest.Watch {
         throw e;
       }
       if (probe == null || probe.isDone()) {
-        probe = peers.startCall(PeerRequest.get(asked, "/-/healthy", SILENCE_MAX));
+        probe = peers.startCall(PeerRoute.HEALTHY.request(asked, PeerRoute.None.NONE));
       }
     }
   }

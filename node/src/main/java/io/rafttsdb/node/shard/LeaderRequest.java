@@ -1,34 +1,26 @@
 package io.rafttsdb.node.shard;
 
-import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.peer.PeerAddress;
-import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerMessage;
+import io.rafttsdb.node.peer.PeerRoute;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * A request for {@link ShardLeaders}.
  *
- * @param target the path with its query
  * @param limit for all attempts together
  * @param electionWait how long to go on while no leader can be reached
- * @param goesBack whether it came from a node that asks the next leader itself. A frozen leader
- *     would otherwise pass it on when it wakes up, long after the client had its answer
+ * @param isRelayed whether another node has relayed it here. If this node does not lead, that one
+ *     asks the next leader. A frozen leader must not relay it on waking up, long after the client
+ *     had its answer
  */
-@SuppressWarnings("ArrayRecordComponent") // handed through, never compared
 public record LeaderRequest(
     int shard,
-    String method,
-    String target,
-    Map<String, String> headers,
-    byte[] body,
+    PeerMessage message,
     Repeat repeat,
     Duration limit,
     Duration electionWait,
-    boolean goesBack) {
+    boolean isRelayed) {
 
   /** Marks a request that another node has passed on. */
   private static final String HOPS_HEADER = "X-Raft-Tsdb-Hops";
@@ -48,51 +40,26 @@ public record LeaderRequest(
   }
 
   /** A request of this node, which waits for no election. */
-  public static LeaderRequest post(
-      int shard, String path, Map<String, String> parameters, Repeat repeat, Duration limit) {
-    Map<String, List<String>> all = new TreeMap<>();
-    parameters.forEach((name, value) -> all.put(name, List.of(value)));
-    all.put(ShardTable.SHARD_PARAMETER, List.of(Integer.toString(shard)));
-    return new LeaderRequest(
-        shard,
-        "POST",
-        path + PeerRequest.query(all),
-        Map.of(),
-        new byte[0],
-        repeat,
-        limit,
-        Duration.ZERO,
-        false);
+  public static <Q> LeaderRequest of(int shard, PeerRoute<Q, ?> route, Q question, Repeat repeat) {
+    PeerMessage message = route.message(question).with(ShardTable.SHARD_PARAMETER, shard);
+    return new LeaderRequest(shard, message, repeat, route.timeout(), Duration.ZERO, false);
   }
 
   /** A change that this node asks for on a route of clients, which takes no shard's number. */
-  public static LeaderRequest asClient(
-      int shard, String path, Map<String, List<String>> parameters, Duration limit) {
-    return new LeaderRequest(
-        shard,
-        "POST",
-        path + PeerRequest.query(parameters),
-        Map.of(HOPS_HEADER, "1", LEADER_ONLY_HEADER, "true"),
-        new byte[0],
-        Repeat.NEVER,
-        limit,
-        Duration.ZERO,
-        false);
+  public static <Q> LeaderRequest asClient(int shard, PeerRoute<Q, ?> route, Q question) {
+    PeerMessage message = marked(route.message(question));
+    return new LeaderRequest(shard, message, Repeat.NEVER, route.timeout(), Duration.ZERO, false);
   }
 
   /** A client's request, with its parameters as they are. */
   public static LeaderRequest passed(
       int shard, HttpRequest request, Repeat repeat, Duration limit) {
-    return new LeaderRequest(
-        shard,
-        request.method(),
-        request.path() + PeerRequest.query(request.parameters()),
-        Map.of(HOPS_HEADER, "1", LEADER_ONLY_HEADER, "true"),
-        new byte[0],
-        repeat,
-        limit,
-        CLIENTS_WAIT,
-        wasPassed(request));
+    PeerMessage message = marked(PeerMessage.copyOf(request));
+    return new LeaderRequest(shard, message, repeat, limit, CLIENTS_WAIT, wasPassed(request));
+  }
+
+  private static PeerMessage marked(PeerMessage message) {
+    return message.withHeader(HOPS_HEADER, "1").withHeader(LEADER_ONLY_HEADER, "true");
   }
 
   /** Whether another node has passed the request on. */
@@ -101,17 +68,6 @@ public record LeaderRequest(
   }
 
   public LeaderRequest withElectionWait(Duration wait) {
-    return new LeaderRequest(shard, method, target, headers, body, repeat, limit, wait, goesBack);
-  }
-
-  public LeaderRequest withBody(byte[] binary) {
-    Map<String, String> typed = new TreeMap<>(headers);
-    typed.put("Content-Type", HttpReply.BINARY);
-    return new LeaderRequest(
-        shard, method, target, typed, binary, repeat, limit, electionWait, goesBack);
-  }
-
-  PeerRequest to(PeerAddress leader, Duration left, PeerRequest.Watch watch) {
-    return new PeerRequest(leader, method, target, headers, body, left, watch);
+    return new LeaderRequest(shard, message, repeat, limit, wait, isRelayed);
   }
 }

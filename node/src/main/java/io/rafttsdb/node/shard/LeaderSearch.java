@@ -1,5 +1,6 @@
 package io.rafttsdb.node.shard;
 
+import io.rafttsdb.node.http.HttpStatus;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.peer.PeerRequest;
@@ -59,7 +60,7 @@ public final class LeaderSearch {
   /** Notes a reply. Returns whether the request should go to the {@link #next} member. */
   public boolean continuesAfter(Member asked, PeerReply reply) {
     String itsHint = reply.header(LeaderHints.HEADER);
-    if (reply.status() != ShardLeaders.MISDIRECTED && itsHint == null) {
+    if (reply.status() != HttpStatus.MISDIRECTED && itsHint == null) {
       return false;
     }
     passOver(asked, itsHint);

@@ -27,8 +27,6 @@ public record NodeReport(
     long heapBytes,
     @JsonInclude(NON_DEFAULT) @JsonRecords.MayBeAbsent boolean starved) {
 
-  public static final String PATH = "/api/v1/cluster/report";
-
   public NodeReport {
     replicas = List.copyOf(replicas);
   }

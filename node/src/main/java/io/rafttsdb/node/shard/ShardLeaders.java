@@ -1,7 +1,10 @@
 package io.rafttsdb.node.shard;
 
+import static io.rafttsdb.node.http.HttpStatus.MISDIRECTED;
+
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpStatus;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerReply;
@@ -18,16 +21,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes every request but a sender's write to the leader of a shard, whether or not this node has a
- * replica of it, and follows a change of leader. Thread-safe.
+ * Sends a request to the leader of a shard, whether or not this node has a replica of it, and
+ * follows a change of leader. Only forwarded writes go another way. Thread-safe.
  */
 public record ShardLeaders(ShardTable table, PeerTransport peers) {
 
-  /** The status with which a node says that it does not lead a shard, and has done nothing. */
-  public static final int MISDIRECTED = 421;
-
   /** The status with which a leader tells another node that its shard is sealed or released. */
-  public static final int SEALED = 423;
+  public static final int SEALED = HttpStatus.LOCKED;
 
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
@@ -71,7 +71,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
           throw new StoreUnavailable("the leader changed, and no time was left to ask the next");
         }
       } catch (NotFound e) {
-        // A leader that dies at work has not used up the wait for its successor.
+        // Time spent waiting for a leader that had the request is not time spent on an election.
         waitLeftNanos -= RETRY_PAUSE.toNanos() + (e.wasSent ? 0 : System.nanoTime() - beginNanos);
         if (waitLeftNanos < 0 || isOver(deadline)) {
           throw new StoreUnavailable(String.valueOf(e.getMessage()));
@@ -100,7 +100,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
   /** One search. Null if a new leader is known, and may be asked. */
   private @Nullable HttpReply send(ShardMap shards, LeaderRequest request, Deadline deadline)
       throws NotFound, StoreUnavailable, InterruptedException {
-    if (request.goesBack()) {
+    if (request.isRelayed()) {
       return misdirected(shards, request.shard());
     }
     LeaderSearch search = new LeaderSearch(shards, request.shard());
@@ -140,8 +140,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
           case SAFE -> search.whileLeading(member);
           case NEVER -> new FormerLeaderWatch(search.whileLeading(member), peers, address);
         };
-    Duration left = deadline.left();
-    return peers.call(request.to(address, left, watch));
+    return peers.call(request.message().to(address, deadline.left(), watch));
   }
 
   private static StoreUnavailable unanswered(

@@ -234,7 +234,8 @@ final class MovingHoldersTest {
         ShardFiles.beginImport(
             source, labels, List.of(shard.replica().files()), List.of(shard.piece()))) {
       BackupBlock piece = begun.stage(0, shard.replica()::newUlid).pieces().getFirst();
-      new ShardCommands(tableOf(node), new PeerClient(transport)).enter(shard.replica(), piece);
+      new ShardCommands(tableOf(node), new PeerClient(transport))
+          .run(shard.replica(), CommandEndpoints.ENTER, piece);
       return piece.ulid();
     }
   }

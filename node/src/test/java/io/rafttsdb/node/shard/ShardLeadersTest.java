@@ -13,6 +13,7 @@ import io.rafttsdb.node.http.PeerFilter;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerRoute;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.retention.AdminRequests;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
@@ -36,7 +37,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
 import java.util.UUID;
@@ -228,7 +228,8 @@ final class ShardLeadersTest {
   }
 
   private String call(Repeat repeat) throws Exception {
-    return call(2, LeaderRequest.post(0, "/work", Map.of(), repeat, LIMIT));
+    var work = PeerRoute.of("POST", "/work", Access.ANYONE, LIMIT);
+    return call(2, LeaderRequest.of(0, work, PeerRoute.None.NONE, repeat));
   }
 
   private String call(int node, LeaderRequest request) throws Exception {

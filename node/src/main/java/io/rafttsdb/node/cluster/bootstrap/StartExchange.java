@@ -9,9 +9,7 @@ import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.identity.StartsFile;
 import io.rafttsdb.node.cluster.messages.PeerClient;
-import io.rafttsdb.node.cluster.messages.PeerMessage;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
-import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.cluster.messages.PeerRoutes;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerFilter;
@@ -98,16 +96,10 @@ public final class StartExchange implements AutoCloseable {
   }
 
   public void register(Router.Builder router) {
-    router.post(PeerPaths.STARTS, Access.ADMIN, this::answer);
+    PeerRoutes.STARTS.register(router, request -> PeerRoutes.STARTS.answer(request, this::answer));
   }
 
-  private HttpReply answer(HttpRequest request) {
-    StartMessage message;
-    try {
-      message = PeerMessage.read(request, StartMessage.class);
-    } catch (IOException e) {
-      return HttpReply.text(400, "invalid start history message: " + e.getMessage());
-    }
+  private HttpReply answer(StartMessage message) {
     if (!(bootstrap.identity() instanceof Identity.Joined self)) {
       return HttpReply.text(409, "this node belongs to no cluster");
     }
@@ -116,20 +108,20 @@ public final class StartExchange implements AutoCloseable {
     }
     detector.receive(message);
     messages.release();
-    return HttpReply.json(detector.message(self, message.from()));
+    return PeerRoutes.STARTS.reply(detector.message(self, message.from()));
   }
 
   /** An old copy asks only the members that it knew, so every poll reminds it of its last start. */
   public PeerRequest addRemembered(Member asked, PeerRequest poll) {
     StartMark told = detector.toldBy(asked.id()).orElse(null);
     return told != null && bootstrap.identity() instanceof Identity.Joined self
-        ? poll.withHeader(PeerPaths.REMEMBERED_HEADER, self.memberId() + " " + told)
+        ? poll.withHeader(PeerRoutes.REMEMBERED_HEADER, self.memberId() + " " + told)
         : poll;
   }
 
   /** Users may ask for the status too, but with TLS only a node can name the recipient. */
   public void checkRemembered(HttpRequest poll) {
-    String header = poll.header(PeerPaths.REMEMBERED_HEADER);
+    String header = poll.header(PeerRoutes.REMEMBERED_HEADER);
     if (header == null
         || !(bootstrap.identity() instanceof Identity.Joined self)
         || !self.peerName().toString().equals(poll.header(PeerFilter.TO))) {

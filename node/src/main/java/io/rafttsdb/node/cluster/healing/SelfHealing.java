@@ -1,5 +1,8 @@
 package io.rafttsdb.node.cluster.healing;
 
+import static io.rafttsdb.node.cluster.messages.PeerRoutes.HEALING_ORDER;
+import static io.rafttsdb.node.cluster.messages.PeerRoutes.HEALING_REPORT;
+
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
@@ -12,12 +15,8 @@ import io.rafttsdb.node.cluster.messages.HealingOrder;
 import io.rafttsdb.node.cluster.messages.HealingOrder.Action;
 import io.rafttsdb.node.cluster.messages.HealingReport;
 import io.rafttsdb.node.cluster.messages.HealingReport.State;
-import io.rafttsdb.node.cluster.messages.PeerMessage;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
@@ -99,9 +98,8 @@ public final class SelfHealing implements MetricSource {
   }
 
   public void register(Router.Builder router) {
-    router
-        .get(PeerPaths.HEALING, Access.NODES, _ -> HttpReply.json(report()))
-        .post(PeerPaths.HEALING, Access.NODES, this::receive);
+    HEALING_REPORT.register(router, _ -> HEALING_REPORT.reply(report()));
+    HEALING_ORDER.register(router, request -> HEALING_ORDER.answer(request, this::receive));
   }
 
   @Override
@@ -201,13 +199,7 @@ public final class SelfHealing implements MetricSource {
             .getsNoCopy(config.name());
   }
 
-  private synchronized HttpReply receive(HttpRequest request) {
-    HealingOrder next;
-    try {
-      next = PeerMessage.read(request, HealingOrder.class);
-    } catch (IOException e) {
-      return HttpReply.text(400, "invalid order: " + e.getMessage());
-    }
+  private synchronized HttpReply receive(HealingOrder next) {
     long ageNanos = System.nanoTime() - next.ticket();
     if (next.ticket() - changedNanos < 0 || ageNanos < 0 || ageNanos > ORDER_AGE_MAX.toNanos()) {
       return HttpReply.text(409, "the order answers an outdated report");

@@ -3,6 +3,7 @@ package io.rafttsdb.node.cluster.health;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerRoute;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
@@ -27,9 +28,8 @@ public record HealthEndpoints(ShardTable table, Supplier<String> notReadyReason)
   private static final String MEMBERS_HEADER = "X-Raft-Tsdb-Members";
 
   public void register(Router.Builder router) {
-    router
-        .get("/-/healthy", Access.ANYONE, request -> healthy())
-        .get("/-/ready", Access.ANYONE, request -> withMembers(ready()));
+    PeerRoute.HEALTHY.register(router, _ -> healthy());
+    router.get("/-/ready", Access.ANYONE, request -> withMembers(ready()));
   }
 
   private HttpReply healthy() {

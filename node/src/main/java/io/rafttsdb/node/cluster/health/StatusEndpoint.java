@@ -11,7 +11,7 @@ import io.rafttsdb.node.cluster.bootstrap.StartExchange;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.messages.BriefStatus;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
+import io.rafttsdb.node.cluster.messages.PeerRoutes;
 import io.rafttsdb.node.cluster.messages.StatusReport;
 import io.rafttsdb.node.cluster.messages.StatusReport.Leader;
 import io.rafttsdb.node.cluster.messages.StatusReport.Machine;
@@ -20,7 +20,6 @@ import io.rafttsdb.node.cluster.messages.StatusReport.Peer;
 import io.rafttsdb.node.cluster.messages.StatusReport.Raft;
 import io.rafttsdb.node.cluster.messages.StatusReport.Stored;
 import io.rafttsdb.node.config.MemberAddress;
-import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -63,11 +62,10 @@ public record StatusEndpoint(
     int leaderPriority) {
 
   public void register(Router.Builder router) {
-    router.get(
-        "/api/v1/cluster/status",
-        Access.READ,
+    PeerRoutes.STATUS.register(
+        router,
         request ->
-            "true".equals(request.parameter(PeerPaths.BRIEF_PARAMETER))
+            "true".equals(request.parameter(PeerRoutes.BRIEF_PARAMETER))
                 ? brief(request)
                 : status(request));
   }
@@ -75,7 +73,7 @@ public record StatusEndpoint(
   private HttpReply brief(HttpRequest request) {
     starts.checkRemembered(request);
     ReplicaStatus raft = table.replica(request).map(ShardReplica::status).orElse(null);
-    return HttpReply.json(
+    return PeerRoutes.STATUS.reply(
         new BriefStatus(
             bootstrap.identity() instanceof Identity.Joined joined
                 ? joined.self().incarnation()

@@ -7,7 +7,7 @@ import io.rafttsdb.node.cluster.members.JoinJob.JoinGoal;
 import io.rafttsdb.node.cluster.members.MembershipChanges.ChangeResult;
 import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.cluster.messages.PeerClient;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
+import io.rafttsdb.node.cluster.messages.PeerRoutes;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.PrometheusDuration;
@@ -16,11 +16,12 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
-import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerMessage;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.LeaderRequest;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.RequestRelay;
 import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -33,9 +34,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +65,7 @@ public final class MembersEndpoints implements AutoCloseable {
   private final MembershipChanges changes;
   private final PeerClient peers;
   private final ShardLeaders leaders;
+  private final RequestRelay relay;
   private final SpareCheck spare;
   private final HealingLoop healing;
 
@@ -81,6 +81,7 @@ public final class MembersEndpoints implements AutoCloseable {
     this.changes = new MembershipChanges(table, peers, new ReplicaMoves(store, monitor));
     this.peers = peers;
     this.leaders = leaders;
+    this.relay = new RequestRelay(table, peers.transport());
     this.spare = new SpareCheck(leaders, peers);
     this.healing = new HealingLoop(bootstrap, store, monitor, changes, spare, clock);
   }
@@ -91,9 +92,12 @@ public final class MembersEndpoints implements AutoCloseable {
 
   public void register(Router.Builder router) {
     spare.register(router);
+    PeerRoutes.MEMBERS.register(router, this::members);
     router
-        .get(PeerPaths.MEMBERS, Access.READ, this::members)
-        .post(PeerPaths.MEMBERS, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::add))
+        .post(
+            PeerRoutes.MEMBERS.path(),
+            Access.ADMIN,
+            request -> answer(request, Repeat.SAFE, this::add))
         .get(STATUS_PATH, Access.READ, this::status)
         .getOrPost(VERIFY_PATH, Access.ADMIN, this::verify)
         // A leader of 0.4.0 lets a second removal hit a namesake, and a second move to no named
@@ -177,38 +181,30 @@ public final class MembersEndpoints implements AutoCloseable {
     if (!List.of("status", "scrub", "freeze", "check").contains(step)) {
       return HttpReply.text(404, "expected the step status, scrub, freeze or check");
     }
-    Map<String, List<String>> parameters = new TreeMap<>(request.parameters());
-    parameters.keySet().retainAll(List.of(ShardTable.SHARD_PARAMETER, "name"));
-    String target = "/api/v1/cluster/" + step + PeerRequest.query(parameters);
-    return askMember(
-        request,
-        node ->
-            peers
-                .transport()
-                .call(PeerRequest.of(node, request.method(), target, new byte[0], VERIFY_LIMIT))
-                .relayed(List.of()));
+    PeerMessage message =
+        PeerMessage.of(request.method(), "/api/v1/cluster/" + step)
+            .withAll(request.parameters(), List.of(ShardTable.SHARD_PARAMETER, "name")::contains);
+    return askMember(request, node -> relay.toNode(node, message, VERIFY_LIMIT));
   }
 
   /** For a client outside the nodes' network, which can't reach the member's address. */
   private HttpReply askMember(
       HttpRequest request, PeerClient.Question<PeerAddress, HttpReply> question)
       throws InterruptedException {
-    ShardReplica replica = table.home().orElse(null);
-    if (replica == null) {
+    if (table.current().isEmpty()) {
       return HttpReply.unavailable(table.refusal());
     }
     String name = request.segment("name");
     String incarnation = request.parameter("incarnation");
-    Optional<Member> member =
-        replica.membership().present().named(name).stream()
-            .filter(each -> incarnation == null || each.incarnation().equals(incarnation))
-            .findFirst();
+    Optional<PeerAddress> member =
+        relay.find(each ->
+            each.name().equals(name)
+                && (incarnation == null || each.incarnation().equals(incarnation)));
     if (member.isEmpty()) {
       return HttpReply.text(404, "the cluster has no member " + name);
     }
-    PeerAddress node = PeerAddress.of(replica.clusterId(), member.get());
     try {
-      return question.ask(node);
+      return question.ask(member.get());
     } catch (IOException e) {
       return HttpReply.unavailable(name + " does not answer: " + FailureText.of(e));
     }

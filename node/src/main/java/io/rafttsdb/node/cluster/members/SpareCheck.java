@@ -4,12 +4,15 @@ import io.rafttsdb.node.cluster.identity.DiskHistory;
 import io.rafttsdb.node.cluster.identity.StartHistory;
 import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
 import io.rafttsdb.node.cluster.messages.PeerClient;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.HttpStatus;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerMessage;
+import io.rafttsdb.node.peer.PeerRoute;
+import io.rafttsdb.node.peer.QuestionFormat;
 import io.rafttsdb.node.placement.GroupView;
 import io.rafttsdb.node.placement.HealingRules;
 import io.rafttsdb.node.shard.LeaderRequest;
@@ -32,15 +35,40 @@ import java.util.Optional;
 
 /** Both sides of the question whether the shards can do without the files of a node. */
 record SpareCheck(ShardLeaders leaders, PeerClient peers) {
-  private static final String PATH = PeerPaths.HEALING + "/spare";
   private static final String NODE = "node";
   private static final String TERM = "term";
   private static final String INDEX = "index";
-  private static final int FORKED = 412;
+  private static final int FORKED = HttpStatus.PRECONDITION_FAILED;
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(3);
 
   /** A leader waits for followers that lag. */
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(20);
+
+  private static final PeerRoute<Question, String> SPARE =
+      PeerRoute.of("POST", "/api/v1/cluster/healing/spare", Access.NODES, ANSWER_LIMIT)
+          .asks(new QuestionFormat<>(Question::addTo, Question::read));
+
+  private record Question(String name, CommitMark committed) {
+
+    static PeerMessage addTo(PeerMessage message, Question asked) {
+      return message
+          .with(INDEX, asked.committed.index())
+          .with(NODE, asked.name)
+          .with(TERM, asked.committed.term());
+    }
+
+    static Question read(HttpRequest request) {
+      try {
+        return new Question(
+            Objects.toString(request.parameter(NODE), ""),
+            new CommitMark(
+                Long.parseLong(Objects.toString(request.parameter(TERM), "0")),
+                Long.parseLong(Objects.toString(request.parameter(INDEX), "-1"))));
+      } catch (IllegalArgumentException e) {
+        throw new IllegalArgumentException("invalid term or index: " + e.getMessage(), e);
+      }
+    }
+  }
 
   /**
    * Why a node has to keep its files.
@@ -69,7 +97,7 @@ record SpareCheck(ShardLeaders leaders, PeerClient peers) {
   }
 
   void register(Router.Builder router) {
-    router.post(PATH, Access.NODES, leaders.handler(this::answer));
+    SPARE.register(router, leaders.handler(this::answer));
   }
 
   /**
@@ -119,12 +147,10 @@ record SpareCheck(ShardLeaders leaders, PeerClient peers) {
 
   private Optional<Need> ask(int shard, String name, CommitMark committed)
       throws InterruptedException {
-    Map<String, String> parameters =
-        Map.of(NODE, name, TERM, "" + committed.term(), INDEX, "" + committed.index());
     try {
       HttpReply reply =
           leaders.call(
-              LeaderRequest.post(shard, PATH, parameters, Repeat.SAFE, ANSWER_LIMIT),
+              LeaderRequest.of(shard, SPARE, new Question(name, committed), Repeat.SAFE),
               leader -> answer(leader, name, committed));
       return switch (reply.status()) {
         case 200 -> Optional.empty();
@@ -137,16 +163,7 @@ record SpareCheck(ShardLeaders leaders, PeerClient peers) {
   }
 
   private HttpReply answer(ShardReplica leader, HttpRequest request) throws InterruptedException {
-    CommitMark committed;
-    try {
-      committed =
-          new CommitMark(
-              Long.parseLong(Objects.toString(request.parameter(TERM), "0")),
-              Long.parseLong(Objects.toString(request.parameter(INDEX), "-1")));
-    } catch (IllegalArgumentException e) {
-      return HttpReply.text(400, "invalid term or index: " + e.getMessage());
-    }
-    return answer(leader, Objects.toString(request.parameter(NODE), ""), committed);
+    return SPARE.answer(request, asked -> answer(leader, asked.name, asked.committed));
   }
 
   private HttpReply answer(ShardReplica leader, String name, CommitMark committed)

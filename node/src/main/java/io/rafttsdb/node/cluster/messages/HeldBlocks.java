@@ -15,8 +15,6 @@ import java.util.Set;
  */
 public record HeldBlocks(List<String> built, List<String> missing) {
 
-  static final String TARGET = PeerPaths.BLOCKS + "?brief=true&relayed=true";
-
   /** Enough for the names of a million blocks. */
   static final int ANSWER_BYTES_MAX = 32 << 20;
 

@@ -2,8 +2,6 @@ package io.rafttsdb.node.cluster.messages;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.rafttsdb.node.text.JsonRecords;
-import java.io.IOException;
 import java.time.Duration;
 
 /**
@@ -34,8 +32,7 @@ public record NodeState(
     return runs() && (shards.equals(ShardSummary.NONE) || shards.headBytes().containsKey(shard));
   }
 
-  static NodeState parse(byte[] answer, long askedNanos, long arrivedNanos) throws IOException {
-    BriefStatus status = JsonRecords.read(answer, BriefStatus.class);
+  static NodeState of(BriefStatus status, long askedNanos, long arrivedNanos) {
     return new NodeState(
         requireNonNullElse(status.incarnation(), ""),
         status.role(),

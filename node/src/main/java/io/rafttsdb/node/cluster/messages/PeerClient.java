@@ -1,6 +1,8 @@
 package io.rafttsdb.node.cluster.messages;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.rafttsdb.node.cluster.messages.PeerRoutes.ANSWER_LIMIT;
+import static io.rafttsdb.node.http.HttpStatus.CONFLICT;
+import static io.rafttsdb.node.peer.PeerRoute.None.NONE;
 
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.identity.Identity;
@@ -10,11 +12,12 @@ import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareRequest;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
-import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerRoute;
+import io.rafttsdb.node.peer.PeerRoute.None;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.peer.PeerTransport.WrongNode;
 import io.rafttsdb.node.placement.Survey;
@@ -22,7 +25,6 @@ import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
@@ -30,7 +32,6 @@ import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.net.Socket;
-import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -54,38 +55,25 @@ import org.jspecify.annotations.Nullable;
 /** The client for requests to other nodes, with one method per request. Thread-safe. */
 public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
-  private static final String STATUS_PATH = "/api/v1/cluster/status";
-
-  /** Timeout of a request, including the time to connect. */
-  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
-
-  /** Timeout of a bootstrap request, for which the node writes to disk before it answers. */
-  private static final Duration BOOTSTRAP_LIMIT = Duration.ofSeconds(5);
-
   /** How long to retry an invited node that accepts connections but is too busy to answer. */
   private static final Duration BUSY_LIMIT = Duration.ofMinutes(1);
 
   /** How long to retry an unreachable node: it may be starting, or its address may be wrong. */
   private static final Duration ABSENCE_LIMIT = Duration.ofSeconds(10);
 
-  private static final int OK = 200;
-
-  private static final int CONFLICT = 409;
-
   @Override
   public Identity identityOf(MemberAddress member) throws IOException, InterruptedException {
-    return identityIn(
-        askConfigured(PeerRequest.get(addressOf(member), PeerPaths.IDENTITY, BOOTSTRAP_LIMIT)));
+    return PeerRoutes.IDENTITY.read(askConfigured(member, PeerRoutes.IDENTITY, NONE));
   }
 
   @Override
   public PrepareAnswer prepare(MemberAddress member, PrepareRequest request)
       throws IOException, InterruptedException {
-    PeerReply response = post(member, PeerPaths.PREPARE, request);
+    PeerReply response = askConfigured(member, PeerRoutes.PREPARE, request);
     if (response.status() == CONFLICT) {
       return new PrepareAnswer.Refused(response.text());
     }
-    if (identityIn(response) instanceof Identity.Prepared prepared
+    if (PeerRoutes.PREPARE.read(response) instanceof Identity.Prepared prepared
         && prepared.attempt().equals(request.attempt())
         && prepared.name().equals(member.name())) {
       return new PrepareAnswer.Ready(prepared.incarnation(), knownVersion(response));
@@ -95,7 +83,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
   /** The cluster version that a reply says its sender knows. */
   static int knownVersion(PeerReply response) throws IOException {
-    String version = response.header(PeerPaths.VERSION_HEADER);
+    String version = response.header(PeerRoutes.VERSION_HEADER);
     try {
       return Integer.parseInt(version);
     } catch (NumberFormatException e) {
@@ -132,11 +120,11 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   }
 
   private PrepareAnswer invite(Invitation invitation) throws IOException, InterruptedException {
-    PeerReply response = post(invitation.node(), PeerPaths.INVITATION, invitation);
+    PeerReply response = askConfigured(invitation.node(), PeerRoutes.INVITATION, invitation);
     if (response.status() == CONFLICT) {
       return new PrepareAnswer.Refused(response.text());
     }
-    if (identityIn(response) instanceof Identity.Joined joined
+    if (PeerRoutes.INVITATION.read(response) instanceof Identity.Joined joined
         && joined.clusterId().equals(invitation.clusterId())
         && joined.name().equals(invitation.node().name())) {
       return new PrepareAnswer.Ready(joined.self().incarnation(), 0); // the answer names no version
@@ -149,18 +137,11 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     return new PeerAddress("" + member.http(), PeerName.called(member.name()));
   }
 
-  private PeerReply post(MemberAddress member, String path, Record message)
-      throws IOException, InterruptedException {
-    return askConfigured(
-        PeerRequest.of(
-                addressOf(member), "POST", path, JsonRecords.toBytes(message), BOOTSTRAP_LIMIT)
-            .withHeader("Content-Type", HttpReply.JSON));
-  }
-
   /** Sends to an address that an operator gave; a failure explains what may be wrong with it. */
-  private PeerReply askConfigured(PeerRequest request) throws IOException, InterruptedException {
+  private <Q> PeerReply askConfigured(MemberAddress member, PeerRoute<Q, ?> route, Q question)
+      throws IOException, InterruptedException {
     try {
-      return ask(request);
+      return route.send(transport, addressOf(member), question);
     } catch (WrongNode e) {
       throw e;
     } catch (IOException e) {
@@ -185,11 +166,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
   public StartMessage exchangeStarts(PeerAddress member, StartMessage message)
       throws IOException, InterruptedException {
-    PeerReply response =
-        ask(
-            PeerRequest.of(
-                member, "POST", PeerPaths.STARTS, JsonRecords.toBytes(message), ANSWER_LIMIT));
-    return JsonRecords.read(checked(response).body(), StartMessage.class);
+    return PeerRoutes.STARTS.ask(transport, member, message);
   }
 
   /** Empty if the member does not answer, or answers with another incarnation. */
@@ -210,7 +187,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   }
 
   /**
-   * The same, with more to say and to hear.
+   * Asks the members in parallel, without a thread for each; those that don't answer are left out.
    *
    * @param complete adds to the request for a member
    * @param onAnswer called as each answer arrives, on any thread
@@ -222,18 +199,11 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
       BiFunction<Member, PeerRequest, PeerRequest> complete,
       Consumer<Member> onAnswer)
       throws InterruptedException {
-    String target =
-        STATUS_PATH
-            + "?"
-            + PeerPaths.BRIEF_PARAMETER
-            + "=true&"
-            + ShardTable.SHARD_PARAMETER
-            + "="
-            + shard;
+    var route = PeerRoutes.STATUS.with(ShardTable.SHARD_PARAMETER, shard);
     Map<Member, NodeState> states = new ConcurrentHashMap<>();
     CountDownLatch ended = new CountDownLatch(members.size());
     for (Member member : members) {
-      PeerRequest request = PeerRequest.get(PeerAddress.of(cluster, member), target, ANSWER_LIMIT);
+      PeerRequest request = route.request(PeerAddress.of(cluster, member), NONE);
       long askedNanos = System.nanoTime();
       var _ =
           transport
@@ -257,10 +227,9 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
   /** To be called when the reply arrives, since clocks are compared by the round trip. */
   private static Optional<NodeState> stateIn(PeerReply reply, long askedNanos) {
+    long arrivedNanos = System.nanoTime();
     try {
-      return reply.status() == OK
-          ? Optional.of(NodeState.parse(reply.body(), askedNanos, System.nanoTime()))
-          : Optional.empty();
+      return Optional.of(NodeState.of(PeerRoutes.STATUS.read(reply), askedNanos, arrivedNanos));
     } catch (IOException e) {
       return Optional.empty();
     }
@@ -296,8 +265,8 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     return answers;
   }
 
-  /** Gets {@code path} from all other members in parallel; those that don't answer are left out. */
-  public <A> List<A> askOthers(ShardReplica replica, String path, Class<A> answer)
+  /** Asks all other members in parallel; those that don't answer are left out. */
+  public <A> List<A> gather(ShardReplica replica, PeerRoute<None, A> route)
       throws InterruptedException {
     List<Member> others =
         replica.membership().present().all().stream()
@@ -305,7 +274,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
             .toList();
     UUID cluster = replica.clusterId();
     Question<Member, A> question =
-        member -> JsonRecords.read(get(PeerAddress.of(cluster, member), path), answer);
+        member -> route.ask(transport, PeerAddress.of(cluster, member), NONE);
     return List.copyOf(askAll(others, question).values());
   }
 
@@ -313,39 +282,27 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   public Map<String, NodeReport> reports(UUID cluster, List<Member> members)
       throws InterruptedException {
     Question<Member, NodeReport> question =
-        member ->
-            JsonRecords.read(
-                get(PeerAddress.of(cluster, member), NodeReport.PATH), NodeReport.class);
+        member -> PeerRoutes.REPORT.ask(transport, PeerAddress.of(cluster, member), NONE);
     Map<String, NodeReport> reports = new TreeMap<>();
     askAll(members, question).values().forEach(report -> reports.put(report.memberId(), report));
     return reports;
   }
 
   public HealingReport healingReport(MemberAddress node) throws IOException, InterruptedException {
-    return JsonRecords.read(get(addressOf(node), PeerPaths.HEALING), HealingReport.class);
+    return PeerRoutes.HEALING_REPORT.ask(transport, addressOf(node), NONE);
   }
 
   public void order(MemberAddress node, HealingOrder order)
       throws IOException, InterruptedException {
-    var _ =
-        checked(
-            ask(
-                PeerRequest.of(
-                    addressOf(node),
-                    "POST",
-                    PeerPaths.HEALING,
-                    JsonRecords.toBytes(order),
-                    ANSWER_LIMIT)));
+    var _ = PeerRoutes.HEALING_ORDER.ask(transport, addressOf(node), order);
   }
 
   /** Fails unless the member has started its replica of the shard. */
   public HeldBlocks blocks(UUID cluster, Member member, int shard)
       throws IOException, InterruptedException {
-    String target = HeldBlocks.TARGET + "&" + ShardTable.SHARD_PARAMETER + "=" + shard;
-    PeerReply response =
-        transport.stream(PeerRequest.get(PeerAddress.of(cluster, member), target, ANSWER_LIMIT))
-            .whole(HeldBlocks.ANSWER_BYTES_MAX);
-    return JsonRecords.read(checked(response).body(), HeldBlocks.class);
+    return PeerRoutes.BLOCKS
+        .with(ShardTable.SHARD_PARAMETER, shard)
+        .ask(transport, PeerAddress.of(cluster, member), NONE);
   }
 
   /**
@@ -371,15 +328,14 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   }
 
   public byte[] status(PeerAddress node) throws IOException, InterruptedException {
-    return get(node, STATUS_PATH);
+    return PeerRoutes.FULL_STATUS.ask(transport, node, NONE);
   }
 
   /** The local member list of whichever member of the cluster is at that address now. */
   public Optional<MembersReport> members(UUID cluster, String http) throws InterruptedException {
     try {
       PeerAddress member = new PeerAddress(http, PeerName.anyOf(cluster));
-      return Optional.of(
-          JsonRecords.read(get(member, PeerPaths.MEMBERS + "?local=true"), MembersReport.class));
+      return Optional.of(PeerRoutes.MEMBERS.ask(transport, member, NONE));
     } catch (IOException e) {
       return Optional.empty();
     }
@@ -393,37 +349,5 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     } catch (IOException e) {
       return false;
     }
-  }
-
-  public PeerReply command(
-      Member node, ShardReplica shard, String path, Map<String, String> parameters, Duration limit)
-      throws IOException, InterruptedException {
-    StringBuilder query = new StringBuilder("?" + ShardTable.SHARD_PARAMETER + "=" + shard.shard());
-    new TreeMap<>(parameters)
-        .forEach((name, value) ->
-            query.append('&').append(name).append('=').append(URLEncoder.encode(value, UTF_8)));
-    return ask(
-        PeerRequest.of(
-            PeerAddress.of(shard.clusterId(), node), "POST", path + query, new byte[0], limit));
-  }
-
-  private byte[] get(PeerAddress node, String path) throws IOException, InterruptedException {
-    return checked(ask(PeerRequest.get(node, path, ANSWER_LIMIT))).body();
-  }
-
-  /** Release 0.4.0 answers some routes in JSON only if it is asked to. */
-  private PeerReply ask(PeerRequest request) throws IOException, InterruptedException {
-    return transport.call(request.withHeader("Accept", HttpReply.JSON));
-  }
-
-  private static Identity identityIn(PeerReply response) throws IOException {
-    return JsonRecords.read(checked(response).body(), Identity.class);
-  }
-
-  private static PeerReply checked(PeerReply response) throws IOException {
-    if (response.status() != OK) {
-      throw new IOException(response.status() + ": " + response.text());
-    }
-    return response;
   }
 }

@@ -1,16 +1,19 @@
 package io.rafttsdb.node.cluster.messages;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.rafttsdb.node.http.HttpStatus.OK;
+import static io.rafttsdb.node.http.HttpStatus.PARTIAL_CONTENT;
+import static io.rafttsdb.node.peer.PeerRoute.None.NONE;
 
 import io.rafttsdb.command.Stamp;
-import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.cluster.messages.PeerRoutes.FileOfBlock;
+import io.rafttsdb.node.cluster.messages.PeerRoutes.FileOfSnapshot;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerRoute;
 import io.rafttsdb.node.peer.PeerStream;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.PeerReports;
 import io.rafttsdb.raft.SnapshotSource;
@@ -22,8 +25,6 @@ import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URLEncoder;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -34,33 +35,25 @@ import java.util.UUID;
 public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int foundersVersion)
     implements PeerReports, SnapshotSource {
 
-  private static final Duration REPORT_LIMIT = Duration.ofSeconds(2);
-  private static final int OK = 200;
-  private static final int PARTIAL_CONTENT = 206;
-
-  /** A file transfer is aborted when the peer sends nothing for this long. */
-  private static final Duration STALL_LIMIT = Duration.ofSeconds(30);
-
   @Override
   public Map<Ulid, BlockFacts> builtBlocks(Member peer) throws IOException, InterruptedException {
-    return ask(peer, PeerPaths.BUILT, REPORT_LIMIT, BuiltBlocks.class).byUlid();
+    return ask(peer, PeerRoutes.BUILT, NONE).byUlid();
   }
 
   @Override
   public int knownVersion(Member peer) throws IOException, InterruptedException {
-    return PeerClient.knownVersion(ask(peer, PeerPaths.BUILT, REPORT_LIMIT));
+    return PeerClient.knownVersion(send(peer, PeerRoutes.BUILT, NONE));
   }
 
   @Override
   public ConsistencyReport checkReport(Member peer) throws IOException, InterruptedException {
-    return ask(peer, PeerPaths.CHECK, REPORT_LIMIT, CheckAnswer.class).report();
+    return ask(peer, PeerRoutes.CHECK, NONE).report();
   }
 
   @Override
   public DigestReport digestReport(Member peer, Stamp own)
       throws IOException, InterruptedException {
-    String path = PeerPaths.DIGEST + "?index=" + own.index() + "&digest=" + own.digest();
-    return ask(peer, path, REPORT_LIMIT, DigestAnswer.class).report();
+    return ask(peer, PeerRoutes.DIGEST, own).report();
   }
 
   @Override
@@ -73,25 +66,23 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
 
       @Override
       public byte[] snapshotManifest() throws IOException, InterruptedException {
-        return manifest(peer, PeerPaths.SNAPSHOT + "?" + ofShard());
+        return ask(peer, PeerRoutes.SNAPSHOT, false);
       }
 
       @Override
       public byte[] pinSnapshot() throws IOException, InterruptedException {
-        return manifest(peer, PeerPaths.SNAPSHOT + "?pin=true&" + ofShard());
+        return ask(peer, PeerRoutes.SNAPSHOT, true);
       }
 
       @Override
       public InputStream openSnapshotFile(String snapshot, String path, long offset)
           throws IOException, InterruptedException {
-        String parameters =
-            "?snapshot=" + encoded(snapshot) + "&path=" + encoded(path) + "&" + ofShard();
-        return range(peer, PeerPaths.SNAPSHOT_FILE + parameters, offset);
+        return download(peer, PeerRoutes.SNAPSHOT_FILE, new FileOfSnapshot(snapshot, path), offset);
       }
 
       @Override
       public List<BlockFile> blockFiles(Ulid ulid) throws IOException, InterruptedException {
-        return ask(peer, blockPath(PeerPaths.BLOCK, ulid), STALL_LIMIT, BlockListing.class).files();
+        return ask(peer, PeerRoutes.BLOCK, ulid).files();
       }
 
       @Override
@@ -105,60 +96,40 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
       @Override
       public InputStream openBlockFile(Ulid ulid, String name, long offset)
           throws IOException, InterruptedException {
-        String path = blockPath(PeerPaths.BLOCK_FILE, ulid);
-        return range(peer, path + "?name=" + encoded(name) + "&" + ofShard(), offset);
+        return download(peer, PeerRoutes.BLOCK_FILE, new FileOfBlock(ulid, name), offset);
       }
     };
   }
 
-  private String ofShard() {
-    return ShardTable.SHARD_PARAMETER + "=" + shard;
-  }
-
-  private static String blockPath(String pattern, Ulid ulid) {
-    return pattern.replace("{ulid}", ulid.toString());
-  }
-
-  private <T> T ask(Member peer, String path, Duration limit, Class<T> type)
+  private <Q, A> A ask(Member peer, PeerRoute<Q, A> route, Q question)
       throws IOException, InterruptedException {
-    PeerReply response = ask(peer, path, limit);
+    PeerReply reply = send(peer, route, question);
     try {
-      return JsonRecords.read(response.body(), type);
+      return route.read(reply);
     } catch (IOException e) {
       throw new IOException("invalid response from " + peer.name() + ": " + e.getMessage(), e);
     }
   }
 
-  private PeerReply ask(Member peer, String path, Duration limit)
+  private <Q> PeerReply send(Member peer, PeerRoute<Q, ?> route, Q question)
       throws IOException, InterruptedException {
-    String target = path + (path.contains("?") ? "&" : "?") + ofShard();
-    // The hashes, and on release 0.4.0 the lists of blocks too, are JSON only on request.
     PeerReply reply =
-        transport.call(
-            PeerRequest.get(PeerAddress.of(cluster, peer), target, limit)
-                .withHeader("Accept", HttpReply.JSON));
-    requireStatus(peer, path, reply.status(), OK);
+        route
+            .with(ShardTable.SHARD_PARAMETER, shard)
+            .send(transport, PeerAddress.of(cluster, peer), question);
+    requireStatus(peer, route.message(question).path(), reply.status(), OK);
     return reply;
   }
 
-  private byte[] manifest(Member peer, String path) throws IOException, InterruptedException {
-    PeerReply reply = transport.stream(download(peer, path)).whole(RemoteShard.MANIFEST_BYTES_MAX);
-    requireStatus(peer, path, reply.status(), OK);
-    return reply.body();
-  }
-
-  private PeerRequest download(Member peer, String path) {
-    return PeerRequest.get(PeerAddress.of(cluster, peer), path, STALL_LIMIT);
-  }
-
-  private static String encoded(String text) {
-    return URLEncoder.encode(text, UTF_8);
-  }
-
-  private InputStream range(Member peer, String path, long offset)
+  private <Q> InputStream download(Member peer, PeerRoute<Q, byte[]> route, Q file, long offset)
       throws IOException, InterruptedException {
-    PeerStream reply =
-        transport.download(download(peer, path).withHeader("Range", "bytes=" + offset + "-"));
+    PeerRequest request =
+        route
+            .with(ShardTable.SHARD_PARAMETER, shard)
+            .withHeader("Range", "bytes=" + offset + "-")
+            .request(PeerAddress.of(cluster, peer), file);
+    String path = request.target();
+    PeerStream reply = transport.download(request);
     try {
       requireStatus(peer, path, reply.status(), PARTIAL_CONTENT);
       String range = reply.header("Content-Range");

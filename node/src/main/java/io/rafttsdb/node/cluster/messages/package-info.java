@@ -1,6 +1,6 @@
 /**
- * What nodes ask each other about the cluster. {@link PeerClient} and {@link ShardPeers} send the
- * requests.
+ * What nodes ask each other about the cluster. {@link PeerRoutes} declares the routes, and {@link
+ * PeerClient} and {@link ShardPeers} ask them.
  */
 @NullMarked
 package io.rafttsdb.node.cluster.messages;

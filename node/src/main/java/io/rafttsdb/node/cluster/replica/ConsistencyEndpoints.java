@@ -1,20 +1,23 @@
 package io.rafttsdb.node.cluster.replica;
 
+import static io.rafttsdb.node.cluster.messages.PeerRoutes.BLOCKS;
+import static io.rafttsdb.node.cluster.messages.PeerRoutes.BUILT;
+import static io.rafttsdb.node.cluster.messages.PeerRoutes.CHECK;
+import static io.rafttsdb.node.cluster.messages.PeerRoutes.DIGEST;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.command.Stamp;
 import io.rafttsdb.node.cluster.messages.BlocksReport;
 import io.rafttsdb.node.cluster.messages.BuiltBlocks;
 import io.rafttsdb.node.cluster.messages.CheckAnswer;
 import io.rafttsdb.node.cluster.messages.DigestAnswer;
 import io.rafttsdb.node.cluster.messages.HeldBlocks;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
+import io.rafttsdb.node.cluster.messages.PeerRoutes;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerTransport;
-import io.rafttsdb.node.shard.HolderRelay;
+import io.rafttsdb.node.shard.RequestRelay;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.ShardReplica;
@@ -33,15 +36,13 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
   private static final String SCRUB_PATH = "/api/v1/cluster/scrub";
 
   public void register(Router.Builder router) {
+    RequestRelay relay = new RequestRelay(table, peers);
+    BLOCKS.register(
+        router, relay.toHolder(BLOCKS.path(), table.handler(ConsistencyEndpoints::blocks)));
+    BUILT.register(router, table.handler((replica, _) -> built(replica)));
+    CHECK.register(router, table.handler(ConsistencyEndpoints::check));
+    DIGEST.register(router, table.handler(ConsistencyEndpoints::digest));
     router
-        .get(
-            PeerPaths.BLOCKS,
-            Access.READ,
-            new HolderRelay(table, peers)
-                .around(PeerPaths.BLOCKS, table.handler(ConsistencyEndpoints::blocks)))
-        .get(PeerPaths.BUILT, Access.ADMIN, table.handler((replica, _) -> built(replica)))
-        .get(PeerPaths.CHECK, Access.ADMIN, table.handler(ConsistencyEndpoints::check))
-        .get(PeerPaths.DIGEST, Access.ADMIN, table.handler(ConsistencyEndpoints::digest))
         .get(
             SCRUB_PATH,
             Access.ADMIN,
@@ -50,13 +51,14 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
   }
 
   private static HttpReply built(ShardReplica replica) {
-    return HttpReply.json(BuiltBlocks.of(replica.checks().builtBlocks()))
-        .withHeader(PeerPaths.VERSION_HEADER, Integer.toString(ClusterVersions.KNOWN));
+    return BUILT
+        .reply(BuiltBlocks.of(replica.checks().builtBlocks()))
+        .withHeader(PeerRoutes.VERSION_HEADER, Integer.toString(ClusterVersions.KNOWN));
   }
 
   private static HttpReply blocks(ShardReplica replica, HttpRequest request) {
-    if ("true".equals(request.parameter(PeerPaths.BRIEF_PARAMETER))) {
-      return HttpReply.json(HeldBlocks.of(replica));
+    if ("true".equals(request.parameter(PeerRoutes.BRIEF_PARAMETER))) {
+      return BLOCKS.reply(HeldBlocks.of(replica));
     }
     return HttpReply.json(BlocksReport.of(replica));
   }
@@ -65,21 +67,14 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
     CheckAnswer answer = CheckAnswer.of(replica.checks().checkReport());
     String accepted = request.header("Accept");
     return accepted != null && accepted.contains(HttpReply.JSON)
-        ? HttpReply.json(answer)
+        ? CHECK.reply(answer)
         : HttpReply.of(200, HttpReply.TEXT, answer.toText());
   }
 
-  private static HttpReply digest(ShardReplica replica, HttpRequest request) {
-    Stamp theirs;
-    try {
-      theirs =
-          new Stamp(
-              Long.parseLong(String.valueOf(request.parameter("index"))),
-              Long.parseLong(String.valueOf(request.parameter("digest"))));
-    } catch (NumberFormatException _) {
-      return HttpReply.text(400, "the parameters index and digest must be integers");
-    }
-    return HttpReply.json(DigestAnswer.of(replica.checks().digestReport(theirs)));
+  private static HttpReply digest(ShardReplica replica, HttpRequest request)
+      throws InterruptedException {
+    return DIGEST.answer(
+        request, theirs -> DIGEST.reply(DigestAnswer.of(replica.checks().digestReport(theirs))));
   }
 
   private static HttpReply scrub(ShardReplica replica) {

@@ -3,7 +3,7 @@ package io.rafttsdb.node.cluster.replica;
 import io.rafttsdb.node.admission.CpuGauge;
 import io.rafttsdb.node.admission.DiskGauge;
 import io.rafttsdb.node.admission.HeadGauge;
-import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.cluster.messages.PeerRoutes;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
@@ -76,11 +76,8 @@ public final class ReplicaReports implements MetricSource {
   }
 
   public void register(Router.Builder router, PeerTransport transport) {
-    router.get(NodeReport.PATH, Access.ADMIN, _ -> report());
-    router.post(
-        CopyEndpoint.PATH,
-        Access.ADMIN,
-        new ShardLeaders(table, transport).handler(CopyEndpoint::answer));
+    PeerRoutes.REPORT.register(router, _ -> report());
+    CopyEndpoint.register(router, new ShardLeaders(table, transport));
   }
 
   void update(long revision, List<Entry> entries) {
@@ -97,7 +94,7 @@ public final class ReplicaReports implements MetricSource {
         round.entries.stream()
             .map(entry -> report(entry, shards).withLog(log(entry, shards)))
             .toList();
-    return HttpReply.json(
+    return PeerRoutes.REPORT.reply(
         new NodeReport(
             shards.self().id(),
             round.revision,

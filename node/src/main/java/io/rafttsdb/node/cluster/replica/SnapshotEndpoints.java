@@ -1,8 +1,17 @@
 package io.rafttsdb.node.cluster.replica;
 
+import static io.rafttsdb.node.cluster.messages.PeerRoutes.BLOCK;
+import static io.rafttsdb.node.cluster.messages.PeerRoutes.BLOCK_FILE;
+import static io.rafttsdb.node.cluster.messages.PeerRoutes.SNAPSHOT;
+import static io.rafttsdb.node.cluster.messages.PeerRoutes.SNAPSHOT_FILE;
+import static io.rafttsdb.node.http.HttpStatus.NOT_FOUND;
+import static io.rafttsdb.node.http.HttpStatus.OK;
+import static io.rafttsdb.node.http.HttpStatus.PARTIAL_CONTENT;
+import static io.rafttsdb.node.http.HttpStatus.RANGE_NOT_SATISFIABLE;
+
 import io.rafttsdb.node.cluster.messages.BlockListing;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
-import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.cluster.messages.PeerRoutes.FileOfBlock;
+import io.rafttsdb.node.cluster.messages.PeerRoutes.FileOfSnapshot;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.HttpServer;
@@ -33,66 +42,49 @@ import org.jspecify.annotations.Nullable;
 public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> files) {
 
   private static final Pattern FROM = Pattern.compile("bytes=(\\d{1,18})-");
-  private static final int OK = 200;
-  private static final int PARTIAL_CONTENT = 206;
-  private static final int NOT_FOUND = 404;
-  private static final int RANGE_NOT_SATISFIABLE = 416;
 
   public void register(Router.Builder router) {
-    router
-        .get(PeerPaths.SNAPSHOT, Access.ADMIN, this::manifest)
-        .get(PeerPaths.SNAPSHOT_FILE, Access.ADMIN, this::snapshotFile)
-        .get(PeerPaths.BLOCK, Access.ADMIN, this::blockFiles)
-        .get(PeerPaths.BLOCK_FILE, Access.ADMIN, this::blockFile);
+    SNAPSHOT.register(router, request -> SNAPSHOT.answer(request, pins -> manifest(request, pins)));
+    SNAPSHOT_FILE.register(
+        router, request -> SNAPSHOT_FILE.answer(request, file -> snapshotFile(request, file)));
+    BLOCK.register(router, request -> BLOCK.answer(request, ulid -> blockFiles(request, ulid)));
+    BLOCK_FILE.register(
+        router, request -> BLOCK_FILE.answer(request, file -> blockFile(request, file)));
   }
 
-  private HttpReply manifest(HttpRequest request) {
-    Optional<byte[]> manifest =
-        files
-            .apply(request)
-            .flatMap(
-                "true".equals(request.parameter("pin"))
-                    ? ServedFiles::pinSnapshot
-                    : ServedFiles::currentSnapshotManifest);
-    return manifest
-        .map(bytes -> HttpReply.of(200, HttpReply.BINARY, bytes))
+  private HttpReply manifest(HttpRequest request, boolean pins) {
+    return files
+        .apply(request)
+        .flatMap(pins ? ServedFiles::pinSnapshot : ServedFiles::currentSnapshotManifest)
+        .map(SNAPSHOT::reply)
         .orElseGet(() ->
             HttpReply.text(503, "this node has no snapshot yet").withHeader("Retry-After", "5"));
   }
 
-  private HttpReply snapshotFile(HttpRequest request) throws IOException {
-    String snapshot = request.parameter("snapshot");
-    String path = request.parameter("path");
-    if (snapshot == null || path == null) {
-      return HttpReply.text(400, "expected the parameters snapshot and path");
-    }
+  private HttpReply snapshotFile(HttpRequest request, FileOfSnapshot file) throws IOException {
     ServedFiles served = files.apply(request).orElse(null);
     return serve(
-        request, () -> served == null ? Optional.empty() : served.openSnapshotFile(snapshot, path));
+        request,
+        () ->
+            served == null
+                ? Optional.empty()
+                : served.openSnapshotFile(file.snapshot(), file.path()));
   }
 
-  private HttpReply blockFiles(HttpRequest request) throws IOException {
-    if (!Ulid.isUlid(request.segment("ulid"))) {
-      return HttpReply.text(400, "expected a ULID, got " + request.segment("ulid"));
-    }
-    Ulid ulid = Ulid.parse(request.segment("ulid"));
+  private HttpReply blockFiles(HttpRequest request, Ulid ulid) throws IOException {
     Optional<ServedFiles> served = files.apply(request);
     List<BlockFile> listed = served.isEmpty() ? List.of() : served.get().blockFiles(ulid);
     if (listed.isEmpty()) {
       return HttpReply.text(404, "this node has no block " + ulid);
     }
-    return HttpReply.json(new BlockListing(listed));
+    return BLOCK.reply(new BlockListing(listed));
   }
 
-  private HttpReply blockFile(HttpRequest request) throws IOException {
-    String name = request.parameter("name");
-    if (name == null || !Ulid.isUlid(request.segment("ulid"))) {
-      return HttpReply.text(400, "expected a ULID and the parameter name");
-    }
-    Ulid ulid = Ulid.parse(request.segment("ulid"));
+  private HttpReply blockFile(HttpRequest request, FileOfBlock file) throws IOException {
     ServedFiles served = files.apply(request).orElse(null);
     return serve(
-        request, () -> served == null ? Optional.empty() : served.openBlockFile(ulid, name));
+        request,
+        () -> served == null ? Optional.empty() : served.openBlockFile(file.block(), file.name()));
   }
 
   /** Opens the file afresh on each call; empty if it does not exist. */

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.rules.notify;
 
+import static io.rafttsdb.node.http.HttpStatus.BAD_REQUEST;
+import static io.rafttsdb.node.http.HttpStatus.UNAUTHORIZED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
@@ -49,12 +51,6 @@ public final class Alertmanager implements AutoCloseable {
   private static final Duration WARNING_PAUSE = Duration.ofMinutes(1);
   private static final int SUCCESS_CLASS = 2; // HTTP 2xx
   private static final int CLIENT_ERROR_CLASS = 4;
-
-  /** Some alerts are invalid, and the others are stored. */
-  private static final int BAD_REQUEST = 400;
-
-  /** The credentials are the operator's, whichever tenant the request is for. */
-  private static final int UNAUTHORIZED = 401;
 
   /**
    * Nothing was stored, and the cause is in the body: a firewall dislikes it (406), it is too large
@@ -162,6 +158,7 @@ public final class Alertmanager implements AutoCloseable {
       return true;
     }
     // These are not retried, but their rule sends them again.
+    // After a 400, some alerts are invalid and the others are stored.
     boolean isInvalid = isOfContent || answer.status() == BAD_REQUEST;
     boolean isClientError = isOfContent || answer.status() / 100 == CLIENT_ERROR_CLASS;
     boolean hasTenant = !batch.tenant().isEmpty();
@@ -170,6 +167,7 @@ public final class Alertmanager implements AutoCloseable {
         isInvalid
             ? batch.alerts().stream().allMatch(Notification::isOperators)
             : batch.hasOperators();
+    // The credentials are the operator's, whichever tenant the request is for.
     boolean isOfTenant = !hitsOperator && isClientError && answer.status() != UNAUTHORIZED;
     String what =
         isOfContent

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
+import io.rafttsdb.node.cluster.messages.PeerRoutes;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,8 +67,9 @@ final class GrownFounderTest {
   private static void change(NodesInProcess nodes, int asked, String request) {
     await()
         .atMost(LIMIT)
-        .until(
-            () -> nodes.post(asked, PeerPaths.MEMBERS + request, new byte[0]).statusCode() == 200);
+        .until(() ->
+            nodes.post(asked, PeerRoutes.MEMBERS.path() + request, new byte[0]).statusCode()
+                == 200);
   }
 
   private static void awaitRefusal(NodesInProcess nodes, String reason) {

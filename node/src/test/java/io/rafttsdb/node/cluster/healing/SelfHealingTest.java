@@ -10,7 +10,7 @@ import io.rafttsdb.node.NodeEnd;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.bootstrap.SetAside;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
+import io.rafttsdb.node.cluster.messages.PeerRoutes;
 import io.rafttsdb.node.http.PeerFilter;
 import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.shard.ShardMap;
@@ -63,7 +63,7 @@ final class SelfHealingTest {
       assertThat(nodes.get(0, "/api/v1/cluster/overview").body())
           .contains("n2 began to heal itself", "damaged commit mark");
       assertThat(nodes.get(2, "/metrics").body()).containsPattern("healed_timestamp_seconds [1-9]");
-      assertThat(nodes.post(0, PeerPaths.MEMBERS + "/n2/replace", new byte[0]).statusCode())
+      assertThat(nodes.post(0, PeerRoutes.MEMBERS.path() + "/n2/replace", new byte[0]).statusCode())
           .isEqualTo(200);
 
       String second = stop(nodes, 2);
@@ -132,7 +132,9 @@ final class SelfHealingTest {
   }
 
   private static String order(NodesInProcess nodes, String json) throws Exception {
-    return nodes.post(0, PeerPaths.HEALING, json.getBytes(UTF_8), PeerFilter.TO, "- n0 -").body();
+    return nodes
+        .post(0, PeerRoutes.HEALING_REPORT.path(), json.getBytes(UTF_8), PeerFilter.TO, "- n0 -")
+        .body();
   }
 
   @Test
@@ -151,7 +153,7 @@ final class SelfHealingTest {
       await()
           .atMost(LIMIT)
           .until(() -> nodes.get(2, "/-/ready").body().contains("its data was lost"));
-      assertThat(nodes.get(2, PeerPaths.HEALING, PeerFilter.TO, "- n2 -").body())
+      assertThat(nodes.get(2, PeerRoutes.HEALING_REPORT.path(), PeerFilter.TO, "- n2 -").body())
           .contains("WAITING");
       nodes.stop(2);
       nodes.startWith(2, "self-healing.empty-directory = true");
@@ -247,7 +249,8 @@ final class SelfHealingTest {
       String first = stop(nodes, lost);
       DurableFiles.delete(nodes.dataOf(lost));
       nodes.start(lost);
-      nodes.post(leader, PeerPaths.MEMBERS + "/n" + lost + "/replace?wait=1ms", new byte[0]);
+      nodes.post(
+          leader, PeerRoutes.MEMBERS.path() + "/n" + lost + "/replace?wait=1ms", new byte[0]);
       await()
           .atMost(LIMIT)
           .pollInterval(Duration.ofMillis(5))

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.LoggedLines;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
+import io.rafttsdb.node.cluster.messages.PeerRoutes;
 import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ final class OtherClusterWatchTest {
 
   private static void add(NodesInProcess nodes, int node) {
     String path =
-        "%s?name=n%d&http=%s".formatted(PeerPaths.MEMBERS, node, nodes.httpOf(node))
+        "%s?name=n%d&http=%s".formatted(PeerRoutes.MEMBERS.path(), node, nodes.httpOf(node))
             + ("&raft=" + nodes.raftOf(node));
     await().atMost(LIMIT).until(() -> nodes.post(0, path, new byte[0]).statusCode() == 200);
   }

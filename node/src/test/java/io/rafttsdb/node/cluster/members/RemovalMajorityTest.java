@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
+import io.rafttsdb.node.cluster.messages.PeerRoutes;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.util.List;
@@ -56,7 +56,7 @@ final class RemovalMajorityTest {
   }
 
   private static int remove(NodesInProcess nodes, int asked, int leaving) throws Exception {
-    return nodes.delete(asked, PeerPaths.MEMBERS + "/n" + leaving).statusCode();
+    return nodes.delete(asked, PeerRoutes.MEMBERS.path() + "/n" + leaving).statusCode();
   }
 
   private static void assertTakesWrites(NodesInProcess nodes, int node) throws Exception {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.cluster.messages.PeerPaths;
+import io.rafttsdb.node.cluster.messages.PeerRoutes;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
 import io.rafttsdb.raft.ShardReplica;
@@ -45,14 +45,14 @@ final class UnfinishedReplacementTest {
                 List.of(),
                 () -> true);
           });
-      String replace = PeerPaths.MEMBERS + "/n2/replace?wait=1ms";
+      String replace = PeerRoutes.MEMBERS.path() + "/n2/replace?wait=1ms";
       await().atMost(LIMIT).until(() -> nodes.post(0, replace, new byte[0]).statusCode() == 202);
 
       HttpResponse<String> answer =
           await()
               .atMost(LIMIT)
               .until(
-                  () -> nodes.delete(0, PeerPaths.MEMBERS + "/n2/replace"),
+                  () -> nodes.delete(0, PeerRoutes.MEMBERS.path() + "/n2/replace"),
                   each -> each.statusCode() != 202);
 
       assertThat(answer.body()).contains("n2 is no longer being replaced");
@@ -67,7 +67,7 @@ final class UnfinishedReplacementTest {
             new NodesInProcess(Files.createDirectory(directory.resolve("spare")), 2, "")) {
       nodes.startAll();
       spare.start(0, spare.dataOf(0), JOIN);
-      String replace = PeerPaths.MEMBERS + "/n0/replace?" + addresses(spare, 0);
+      String replace = PeerRoutes.MEMBERS.path() + "/n0/replace?" + addresses(spare, 0);
       assertThat(nodes.post(0, replace, new byte[0]).body())
           .contains("n0 is still running", "another name and an empty data directory")
           .doesNotContain("cancel");
@@ -84,19 +84,21 @@ final class UnfinishedReplacementTest {
       assertThat(nodes.post(0, replace, new byte[0]).body())
           .contains("cancel the replacement with replace-node n0 --cancel");
       for (int time = 0; time < 2; time++) {
-        HttpResponse<String> removal = nodes.delete(0, PeerPaths.MEMBERS + "/n0?force=true");
+        HttpResponse<String> removal =
+            nodes.delete(0, PeerRoutes.MEMBERS.path() + "/n0?force=true");
         assertThat(removal.statusCode()).isEqualTo(409);
         assertThat(removal.body()).contains("replace-node n0 --cancel");
         assertThat(home.membership().present().named("n0")).hasSize(2);
       }
       for (int time = 0; time < 2; time++) {
-        assertThat(nodes.delete(0, PeerPaths.MEMBERS + "/n0/replace").statusCode()).isEqualTo(200);
+        assertThat(nodes.delete(0, PeerRoutes.MEMBERS.path() + "/n0/replace").statusCode())
+            .isEqualTo(200);
       }
       assertThat(home.membership().present().all()).containsExactly(home.self());
 
       spare.stop(0);
       spare.start(1, spare.dataOf(1), JOIN);
-      String add = PeerPaths.MEMBERS + "?name=n1&" + addresses(spare, 1);
+      String add = PeerRoutes.MEMBERS.path() + "?name=n1&" + addresses(spare, 1);
       await().atMost(LIMIT).until(() -> nodes.post(0, add, new byte[0]).statusCode() == 200);
     }
   }

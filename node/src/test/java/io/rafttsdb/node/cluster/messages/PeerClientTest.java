@@ -295,7 +295,7 @@ final class PeerClientTest {
     listen(
         members.get(2).http(),
         "node3",
-        Router.builder().get(PeerPaths.IDENTITY, Access.ANYONE, _ -> text));
+        Router.builder().get(PeerRoutes.IDENTITY.path(), Access.ANYONE, _ -> text));
 
     assertThat(reason(coordinator))
         .contains("node3 at " + members.get(2).http() + " does not answer (the JSON is malformed)");
@@ -310,7 +310,7 @@ final class PeerClientTest {
 
     PeerReply answer =
         transport.call(
-            PeerRequest.of(to, "POST", PeerPaths.INVITATION, text, Duration.ofMinutes(1)));
+            PeerRequest.of(to, "POST", PeerRoutes.INVITATION.path(), text, Duration.ofMinutes(1)));
 
     assertThat(answer.status()).isEqualTo(400);
     assertThat(answer.text()).isEqualTo("invalid invitation: the JSON is malformed");

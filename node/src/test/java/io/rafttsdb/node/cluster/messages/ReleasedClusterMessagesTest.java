@@ -138,7 +138,8 @@ final class ReleasedClusterMessagesTest {
     assertRecord(
         "cluster/status.json",
         new BriefStatus(LIFE, "follower", 17L, false, false, 3, "low", "fit", 8192, 99L, view));
-    assertThat(NodeState.parse(ReleasedMessages.read("cluster/status.json"), 0, 0))
+    byte[] status = ReleasedMessages.read("cluster/status.json");
+    assertThat(NodeState.of(PeerRoutes.STATUS.answerFormat().reader().read(status), 0, 0))
         .isEqualTo(
             new NodeState(
                 LIFE,

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
+import io.rafttsdb.node.cluster.messages.PeerRoutes;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ReplicaReport.State;
@@ -35,7 +36,7 @@ record KeptReplicas(NodesInProcess nodes) {
   }
 
   NodeReport report(int node) throws Exception {
-    var answer = nodes.get(node, NodeReport.PATH);
+    var answer = nodes.get(node, PeerRoutes.REPORT.path());
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
     return JsonRecords.read(answer.body(), NodeReport.class);
   }
