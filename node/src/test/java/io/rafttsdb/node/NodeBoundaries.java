@@ -3,7 +3,9 @@ package io.rafttsdb.node;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
@@ -11,6 +13,7 @@ import com.tngtech.archunit.core.domain.JavaMember;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardReader;
@@ -86,6 +89,22 @@ public final class NodeBoundaries {
           .dependOnClassesThat()
           .haveNameMatching("java\\.net\\.(http\\..*|.*URLConnection)")
           .because("PeerTransport checks which node answers");
+
+  @ArchTest
+  static final ArchRule onlyTheHotPathsBuildTheirOwnRequests =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(NODE + ".peer")
+          .and()
+          .haveNameNotMatching(".*\\.(LeaderForwarder|ShardReadClient)(\\$.*)?")
+          .should()
+          .callCodeUnitWhere(
+              DescribedPredicate.<JavaCall<?>>describe(
+                  "makes a PeerRequest",
+                  call ->
+                      call.getTargetOwner().isEquivalentTo(PeerRequest.class)
+                          && List.of("<init>", "get", "of").contains(call.getName())))
+          .because("a PeerRoute declares a route once, for its server and its callers");
 
   private NodeBoundaries() {}
 

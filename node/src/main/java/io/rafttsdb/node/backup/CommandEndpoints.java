@@ -64,13 +64,15 @@ public final class CommandEndpoints {
 
   static final Command<Restore> RESTORE =
       new Command<>(
-          route("restore", Access.NODES).asks(new QuestionFormat<>(Restore::addTo, Restore::read)),
+          route("restore", Access.NODES).asks(Restore::addTo, Restore::read),
           (leader, asked) -> leader.proposals().restore(asked.upToMs, asked.newestMs, asked.turns));
 
   static final Command<BackupBlock> ENTER =
       new Command<>(
           route("blocks/enter", Access.NODES)
-              .asks(new QuestionFormat<>(CommandEndpoints::withBlock, CommandEndpoints::block)),
+              .asks(
+                  (message, block) -> message.with(blockParameters(block)),
+                  CommandEndpoints::block),
           (leader, block) -> leader.proposals().importBlock(block));
 
   static final Command<Ulid> CONFIRM =
@@ -88,9 +90,9 @@ public final class CommandEndpoints {
           .withTimeout(STAGE_LIMIT)
           .acceptingJson()
           .asks(
-              new QuestionFormat<>(
-                  (message, asked) -> withBlock(message, asked.block).with("from", asked.sourceId),
-                  request -> new Stage(block(request), text(request, "from"))));
+              (message, asked) ->
+                  message.with(blockParameters(asked.block)).with("from", asked.sourceId),
+              request -> new Stage(block(request), text(request, "from")));
 
   /** A route to a shard's leader, and what the leader proposes for its question. */
   record Command<Q>(
@@ -255,10 +257,6 @@ public final class CommandEndpoints {
     return new QuestionFormat<>(
         (message, ulid) -> message.with(parameter, ulid),
         request -> Ulid.parse(text(request, parameter)));
-  }
-
-  private static PeerMessage withBlock(PeerMessage message, BackupBlock block) {
-    return QuestionFormat.PARAMETERS.writer().apply(message, blockParameters(block));
   }
 
   static Map<String, String> blockParameters(BackupBlock block) {

@@ -13,7 +13,6 @@ import io.rafttsdb.node.peer.AnswerFormat;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.peer.PeerRoute;
-import io.rafttsdb.node.peer.QuestionFormat;
 import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
@@ -63,10 +62,9 @@ public final class LostBlocks {
           .acceptingJson()
           .answers(AnswerFormat.json(Missing.class))
           .asks(
-              new QuestionFormat<>(
-                  (message, searched) ->
-                      searched.map(ulid -> message.with("ulid", ulid)).orElse(message),
-                  LostBlocks::readSearched));
+              (message, searched) ->
+                  searched.map(ulid -> message.with("ulid", ulid)).orElse(message),
+              LostBlocks::readSearched);
 
   private final ShardTable table;
   private final ShardJobs jobs;

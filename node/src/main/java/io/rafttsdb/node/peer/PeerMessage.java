@@ -30,11 +30,18 @@ public record PeerMessage(
 
   /** The method, path and parameters of a client's request, without its headers and credentials. */
   public static PeerMessage copyOf(HttpRequest request) {
-    return of(request.method(), request.path()).withAll(request.parameters(), _ -> true);
+    return new PeerMessage(
+        request.method(), request.path(), request.parameters(), Map.of(), new byte[0]);
   }
 
   public PeerMessage with(String parameter, Object value) {
-    return withAll(Map.of(parameter, List.of(value.toString())), _ -> true);
+    return with(Map.of(parameter, value.toString()));
+  }
+
+  public PeerMessage with(Map<String, String> others) {
+    Map<String, List<String>> all = new LinkedHashMap<>(parameters);
+    others.forEach((name, value) -> all.put(name, List.of(value)));
+    return new PeerMessage(method, path, all, headers, body);
   }
 
   /** Adds those of the parameters whose names are allowed. */

@@ -7,6 +7,8 @@ import io.rafttsdb.node.http.HttpStatus;
 import io.rafttsdb.node.http.Router;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * A route between nodes, declared once as a constant. The server calls {@link #register}, {@link
@@ -47,6 +49,12 @@ public record PeerRoute<Q, A>(
 
   public <T> PeerRoute<T, A> asks(QuestionFormat<T> format) {
     return new PeerRoute<>(template, access, timeout, format, answerFormat);
+  }
+
+  /** See {@link QuestionFormat} for the two functions. */
+  public <T> PeerRoute<T, A> asks(
+      BiFunction<PeerMessage, T, PeerMessage> writer, Function<HttpRequest, T> reader) {
+    return asks(new QuestionFormat<>(writer, reader));
   }
 
   public <T> PeerRoute<Q, T> answers(AnswerFormat<T> format) {

@@ -23,7 +23,7 @@ public record QuestionFormat<Q>(
 
   /** Query parameters, which the handler validates, as it does for the API's clients. */
   public static final QuestionFormat<Map<String, String>> PARAMETERS =
-      new QuestionFormat<>(QuestionFormat::withParameters, QuestionFormat::firstValues);
+      new QuestionFormat<>(PeerMessage::with, QuestionFormat::firstValues);
 
   /** Far more than a message with all members, or with all remembered starts, takes. */
   private static final int JSON_BYTES_MAX = 64 << 10;
@@ -48,14 +48,6 @@ public record QuestionFormat<Q>(
             throw new IllegalArgumentException(complaint + ": " + e.getMessage(), e);
           }
         });
-  }
-
-  private static PeerMessage withParameters(PeerMessage message, Map<String, String> parameters) {
-    PeerMessage complete = message;
-    for (Map.Entry<String, String> each : parameters.entrySet()) {
-      complete = complete.with(each.getKey(), each.getValue());
-    }
-    return complete;
   }
 
   private static Map<String, String> firstValues(HttpRequest request) {

@@ -12,7 +12,6 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerMessage;
 import io.rafttsdb.node.peer.PeerRoute;
-import io.rafttsdb.node.peer.QuestionFormat;
 import io.rafttsdb.node.placement.GroupView;
 import io.rafttsdb.node.placement.HealingRules;
 import io.rafttsdb.node.shard.LeaderRequest;
@@ -46,7 +45,7 @@ record SpareCheck(ShardLeaders leaders, PeerClient peers) {
 
   private static final PeerRoute<Question, String> SPARE =
       PeerRoute.of("POST", "/api/v1/cluster/healing/spare", Access.NODES, ANSWER_LIMIT)
-          .asks(new QuestionFormat<>(Question::addTo, Question::read));
+          .asks(Question::addTo, Question::read);
 
   private record Question(String name, CommitMark committed) {
 

@@ -113,42 +113,36 @@ public final class PeerRoutes {
   public static final PeerRoute<Stamp, DigestAnswer> DIGEST =
       json("GET", "digest", ADMIN, REPORT_LIMIT, DigestAnswer.class)
           .asks(
-              new QuestionFormat<>(
-                  (message, own) -> message.with("index", own.index()).with("digest", own.digest()),
-                  PeerRoutes::readStamp));
+              (message, own) -> message.with("index", own.index()).with("digest", own.digest()),
+              PeerRoutes::readStamp);
 
   /** Asks whether to pin the snapshot, and answers with its manifest. */
   public static final PeerRoute<Boolean, byte[]> SNAPSHOT =
       PeerRoute.of("GET", CLUSTER + "snapshot", ADMIN, STALL_LIMIT)
           .answers(AnswerFormat.BYTES.streamed(RemoteShard.MANIFEST_BYTES_MAX))
           .asks(
-              new QuestionFormat<>(
-                  (message, pins) -> pins ? message.with("pin", true) : message,
-                  request -> "true".equals(request.parameter("pin"))));
+              (message, pins) -> pins ? message.with("pin", true) : message,
+              request -> "true".equals(request.parameter("pin")));
 
   public static final PeerRoute<FileOfSnapshot, byte[]> SNAPSHOT_FILE =
       PeerRoute.of("GET", CLUSTER + "snapshot/file", ADMIN, STALL_LIMIT)
           .answers(AnswerFormat.BYTES)
           .asks(
-              new QuestionFormat<>(
-                  (message, file) ->
-                      message.with("snapshot", file.snapshot()).with("path", file.path()),
-                  PeerRoutes::readFileOfSnapshot));
+              (message, file) ->
+                  message.with("snapshot", file.snapshot()).with("path", file.path()),
+              PeerRoutes::readFileOfSnapshot);
 
   public static final PeerRoute<Ulid, BlockListing> BLOCK =
       json("GET", "block/{ulid}", ADMIN, STALL_LIMIT, BlockListing.class)
-          .asks(
-              new QuestionFormat<>(
-                  (message, ulid) -> message.withSegment("ulid", ulid), PeerRoutes::readBlock));
+          .asks((message, ulid) -> message.withSegment("ulid", ulid), PeerRoutes::readBlock);
 
   public static final PeerRoute<FileOfBlock, byte[]> BLOCK_FILE =
       PeerRoute.of("GET", BLOCK.path() + "/file", ADMIN, STALL_LIMIT)
           .answers(AnswerFormat.BYTES)
           .asks(
-              new QuestionFormat<>(
-                  (message, file) ->
-                      message.withSegment("ulid", file.block()).with("name", file.name()),
-                  PeerRoutes::readFileOfBlock));
+              (message, file) ->
+                  message.withSegment("ulid", file.block()).with("name", file.name()),
+              PeerRoutes::readFileOfBlock);
 
   public record FileOfSnapshot(String snapshot, String path) {}
 

@@ -9,7 +9,6 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.AnswerFormat;
 import io.rafttsdb.node.peer.PeerRoute;
-import io.rafttsdb.node.peer.QuestionFormat;
 import io.rafttsdb.node.shard.LeaderRequest;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.node.shard.ShardLeaders;
@@ -32,10 +31,9 @@ final class CopyEndpoint {
   private static final PeerRoute<Question, Answer> COPY =
       PeerRoute.of("POST", "/api/v1/cluster/copy", Access.ADMIN, Duration.ofSeconds(5))
           .asks(
-              new QuestionFormat<>(
-                  (message, asked) ->
-                      message.with(MEMBER, asked.receiver()).with(WANTED, asked.votersWanted()),
-                  CopyEndpoint::read))
+              (message, asked) ->
+                  message.with(MEMBER, asked.receiver()).with(WANTED, asked.votersWanted()),
+              CopyEndpoint::read)
           .answers(AnswerFormat.json(Answer.class));
 
   private CopyEndpoint() {}
