@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.settings.DistinctSources;
@@ -172,7 +172,7 @@ final class IncidentCommandsTest {
   void aQueryOfAnotherNodeIsCanceledWithItsParts() throws Exception {
     long now = System.currentTimeMillis() / 1000;
     String query =
-        ClusterOptions.escaped(
+        ClusterClient.escaped(
             "sum(stddev_over_time(last_over_time(steady[9d])[2d:1s])) # " + ESCAPE);
     FutureTask<HttpResponse<String>> running =
         new FutureTask<>(() ->

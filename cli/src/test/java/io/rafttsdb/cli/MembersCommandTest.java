@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.Node;
@@ -187,16 +188,15 @@ final class MembersCommandTest {
     try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
       Map<String, String> node =
           Map.of("name", "node9", "http", "127.0.0.1:" + silent.getLocalPort(), "wait", "1ms");
-      ClusterOptions cluster =
-          CommandLine.populateCommand(new ClusterOptions(), "--url", first.url());
-      assertThatThrownBy(
-              () -> asked(cluster, ClusterOptions.memberPath("node1") + "/replace", node))
+      ClusterClient cluster =
+          CommandLine.populateCommand(new ClusterOptions(), "--url", first.url()).client();
+      assertThatThrownBy(() -> asked(cluster, ClusterClient.memberPath("node1") + "/replace", node))
           .hasMessageContaining("202: replacing node1");
       notDone(asked(first, "remove-node", "node9"), "another membership change is in progress");
       notDone(asked(first, "remove-node", "node1"), "replace-node node1 --cancel");
       done(asked(first, "replace-node", "node1", "--cancel"), "node1 is no longer being replaced");
       done(asked(first, "replace-node", "node1", "--cancel"), "node1 is not being replaced");
-      assertThatThrownBy(() -> asked(cluster, ClusterOptions.MEMBERS, node))
+      assertThatThrownBy(() -> asked(cluster, ClusterClient.MEMBERS, node))
           .hasMessageContaining("202: adding node9");
       done(asked(first, "remove-node", "node9"), "node9 is no longer being added");
       notDone(asked(first, "remove-node", "node9"), "no member node9");
@@ -204,11 +204,11 @@ final class MembersCommandTest {
     assertThat(asked(first, "members").out()).containsPattern("node1 +voter +leads");
   }
 
-  private static String asked(ClusterOptions cluster, String path, Map<String, String> parameters)
+  private static String asked(ClusterClient cluster, String path, Map<String, String> parameters)
       throws Exception {
-    ClusterOptions.Request request = cluster.request("POST", path);
+    ClusterClient.Request request = cluster.request("POST", path);
     parameters.forEach(request::with);
-    return request.text();
+    return request.send().text();
   }
 
   @Test

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.testing.Integration;
 import java.io.IOException;
@@ -256,7 +256,7 @@ final class RealBucketsTest {
   }
 
   private double value(String tenant, String query) throws Exception {
-    return ask(tenant, "/api/v1/query?time=" + END_S + "&query=" + ClusterOptions.escaped(query))
+    return ask(tenant, "/api/v1/query?time=" + END_S + "&query=" + ClusterClient.escaped(query))
         .at("/0/value/1")
         .asDouble(Double.NaN);
   }
@@ -270,7 +270,7 @@ final class RealBucketsTest {
         StringBuilder target = new StringBuilder("/api/v1/query_range?");
         each.path("parameters")
             .forEachEntry((name, value) ->
-                target.append("&" + name + "=" + ClusterOptions.escaped(value.asText())));
+                target.append("&" + name + "=" + ClusterClient.escaped(value.asText())));
         JsonNode theirs = each.at("/result/0/values");
         JsonNode ours = ask(tenant, target.toString()).at("/0/values");
         assertThat(ours).as(tenant + target).hasSameSizeAs(theirs);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.Program.Run;
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.RaftTsdbClient;
@@ -84,7 +84,7 @@ final class ScaleOutCommandTest {
       nodes.startAll();
       writeAndCount(nodes);
       StatusReport status =
-          JsonRecords.read(nodes.get(2, ClusterOptions.STATUS).body(), StatusReport.class);
+          JsonRecords.read(nodes.get(2, ClusterClient.STATUS).body(), StatusReport.class);
       assertThat(status.stored().series()).isEqualTo(SERIES);
       assertThat(status.shards())
           .map(shard -> requireNonNullElse(shard.piece(), "-"))

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rafttsdb.cli.Program.Run;
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.admission.HeadGauge;
@@ -69,7 +69,7 @@ final class SplitForecastTest {
 
       long growth = forecast.required("headBytesAfter").asLong() - before;
       assertThat(headBytes(nodes) - before).isBetween(growth * 9 / 10, growth);
-      assertThat(nodes.get(0, ClusterOptions.STATUS).body()).contains("\"head\" : \"closed\"");
+      assertThat(nodes.get(0, ClusterClient.STATUS).body()).contains("\"head\" : \"closed\"");
       long childrenBytes = 0;
       for (int child = 1; child <= 3; child++) {
         childrenBytes += sizeOf(nodes.dataOf(0).resolve("shard-" + child).toFile());

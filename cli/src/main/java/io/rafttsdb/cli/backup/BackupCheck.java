@@ -2,8 +2,9 @@ package io.rafttsdb.cli.backup;
 
 import io.rafttsdb.cli.backup.BackupChoice.Chosen;
 import io.rafttsdb.cli.backup.RetentionCheck.Span;
-import io.rafttsdb.cli.command.ClusterOptions;
-import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.ClusterClient;
+import io.rafttsdb.cli.command.ClusterClient.Request;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.AdminAnswer;
 import io.rafttsdb.node.backup.BackupCatalog;
@@ -20,15 +21,17 @@ import java.util.Optional;
 /** Compares a backup's blocks with its description, on the machine that a restore reads them on. */
 final class BackupCheck {
 
-  private final ClusterOptions cluster;
+  private final ClusterClient cluster;
+  private final CommandConsole console;
   private final Chosen chosen;
   private final BlockSupply supply;
   private final Path directory;
   private boolean asksNode;
 
-  BackupCheck(ClusterOptions cluster, Chosen chosen, BlockSupply supply) {
+  BackupCheck(ClusterClient cluster, CommandConsole console, Chosen chosen, BlockSupply supply) {
     this.supply = supply;
     this.cluster = cluster;
+    this.console = console;
     this.chosen = chosen;
     this.directory = supply.directory();
   }
@@ -40,7 +43,7 @@ final class BackupCheck {
     asksNode = !isHere || (supply instanceof BlockSupply.Local && isCompleteOnNode());
     List<BackupBlock> intact = new ArrayList<>();
     long bytes = all.stream().mapToLong(block -> block.facts().sizeBytes()).sum();
-    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, bytes)) {
+    try (Progress progress = Progress.of(console.command(), Progress.Unit.BYTES, bytes)) {
       for (BackupBlock block : all) {
         supply.hold(List.of(supply.pathOf(block)), progress);
         progress.step("verifying " + block.ulid());
@@ -58,7 +61,7 @@ final class BackupCheck {
     }
     if (isHere) {
       DirectoryImport.strays(directory, chosen.backup().description())
-          .forEach(stray -> cluster.say(DirectoryImport.skipped(stray)));
+          .forEach(stray -> console.say(DirectoryImport.skipped(stray)));
     }
     return intact;
   }
@@ -79,7 +82,7 @@ final class BackupCheck {
     if (!retention.needsConvertedSizes(spans)) {
       return spans;
     }
-    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BLOCKS, blocks.size())) {
+    try (Progress progress = Progress.of(console.command(), Progress.Unit.BLOCKS, blocks.size())) {
       progress.step("measuring converted sizes");
       for (int i = 0; i < blocks.size(); i++) {
         if (blocks.get(i).encoding() != retention.encoding()) {
@@ -100,6 +103,7 @@ final class BackupCheck {
     Request request = request().with("block", block.ulid()).with("encoding", retention.encoding());
     return request
         .within(BlockUploader.IMPORT_LIMIT)
+        .send()
         .data(AdminAnswer.ConvertedSize.class)
         .sizeBytes();
   }
@@ -107,7 +111,7 @@ final class BackupCheck {
   /** The node then reads its own files, which may be another copy under the same path. */
   private boolean isCompleteOnNode() throws InterruptedException {
     try {
-      return request().data(BackupCatalog.class) instanceof BackupCatalog.One there
+      return request().send().data(BackupCatalog.class) instanceof BackupCatalog.One there
           && there.missing().isEmpty()
           && there.description().shards().equals(chosen.backup().description().shards());
     } catch (IOException e) {
@@ -121,6 +125,7 @@ final class BackupCheck {
         request()
             .with("block", block.ulid())
             .within(BlockUploader.IMPORT_LIMIT)
+            .send()
             .data(AdminAnswer.Verified.class);
     return Optional.of(answer.damage()).filter(why -> !why.isEmpty());
   }

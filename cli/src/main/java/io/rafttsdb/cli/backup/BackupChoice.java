@@ -2,7 +2,7 @@ package io.rafttsdb.cli.backup;
 
 import static java.util.Objects.requireNonNull;
 
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
@@ -27,7 +27,7 @@ import picocli.CommandLine.Model.CommandSpec;
  *
  * @param cluster the one to restore into; null for a command that needs none
  */
-record BackupChoice(CommandSpec spec, @Nullable ClusterOptions cluster, boolean takesLatest) {
+record BackupChoice(CommandSpec spec, @Nullable ClusterClient cluster, boolean takesLatest) {
 
   record Chosen(BackupPlace place, One backup) {
     long sizeBytes() {
@@ -102,6 +102,7 @@ record BackupChoice(CommandSpec spec, @Nullable ClusterOptions cluster, boolean 
       return cluster
           .transfer("GET", RestoreCommand.RESTORE)
           .with("dir", place.directory().get())
+          .send()
           .data(BackupCatalog.class);
     } catch (IOException e) {
       throw new IOException(

@@ -1,7 +1,9 @@
 package io.rafttsdb.cli.backup;
 
+import io.rafttsdb.cli.command.ClusterClient;
+import io.rafttsdb.cli.command.ClusterClient.Request;
 import io.rafttsdb.cli.command.ClusterOptions;
-import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.ShutdownHook;
@@ -92,6 +94,7 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Mixin private BucketOptions buckets;
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   private final InstantSource clock = InstantSource.system();
 
@@ -104,7 +107,7 @@ public final class BackupCommand implements Callable<Integer> {
       throw cluster.usage(
           "--to: expected an existing directory, got " + to + ". Is its volume mounted?");
     }
-    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, 0);
+    try (Progress progress = Progress.of(console.command(), Progress.Unit.BYTES, 0);
         TemporaryDirectory work = BucketAddress.isUrl(to) ? new TemporaryDirectory(scratch) : null;
         BackupStore store = buckets.store(to, work == null ? scratch : work.path())) {
       new BackupPull(progress).run(store);
@@ -113,7 +116,7 @@ public final class BackupCommand implements Callable<Integer> {
   }
 
   /** The node that has a backup, reached at its own address or else through {@code --url}. */
-  record Source(ClusterOptions cluster, String name, @Nullable URI address) {
+  record Source(ClusterClient cluster, String name, @Nullable URI address) {
     Request request(String method, String path) {
       return cluster.request(method, path).to(address).with("node", name);
     }
@@ -131,6 +134,7 @@ public final class BackupCommand implements Callable<Integer> {
     return request
         .with("temporary", isTemporary)
         .within(SNAPSHOT_LIMIT)
+        .send()
         .data(AdminAnswer.Named.class);
   }
 
@@ -153,7 +157,7 @@ public final class BackupCommand implements Callable<Integer> {
 
     /** Copies one backup, then prunes old ones. */
     void run(BackupStore store) throws IOException, InterruptedException {
-      MembersReport members = cluster.members();
+      MembersReport members = cluster.client().members();
       Source node = choose(members);
       try (CommandTurn claimed =
           new CommandTurn(store, members.clusterId(), _ -> keepAlive(), clock, progress)) {
@@ -162,7 +166,7 @@ public final class BackupCommand implements Callable<Integer> {
         String name = snapshot(node, false, true).name();
         // Ctrl-C must not leave a backup behind to fill the node's disk.
         try (ShutdownHook _ = new ShutdownHook("backup-end", () -> giveUp(node, name));
-            HttpClient client = cluster.client()) {
+            HttpClient client = cluster.client().newHttpClient()) {
           progress.say(copy(turn, new Remote(client, node, name)));
           progress.note(Humanize.bytes(turn.copiedBytes()) + " of new data copied");
         } finally {
@@ -200,7 +204,7 @@ public final class BackupCommand implements Callable<Integer> {
       Member found = null;
       for (MembersReport.Line line : members.members()) {
         try {
-          StatusReport status = cluster.status(line.member());
+          StatusReport status = cluster.client().status(line.member());
           if (status.ready() && status.machine().disk().equals("room")) {
             found = line.member();
             if (status.shards().stream().noneMatch(shard -> shard.raft().role().equals("leader"))) {
@@ -212,19 +216,21 @@ public final class BackupCommand implements Callable<Integer> {
         }
       }
       return found == null
-          ? new Source(cluster, cluster.transferNode().node(), null)
-          : new Source(cluster, found.name(), ownAddress(found));
+          ? new Source(cluster.client(), cluster.client().transferNode().node(), null)
+          : new Source(cluster.client(), found.name(), ownAddress(found));
     }
 
     /** Null unless the member answers there, which spares another node the relaying. */
     private @Nullable URI ownAddress(Member member) throws InterruptedException {
-      URI address = cluster.member(member.httpAddress());
+      URI address = cluster.client().member(member.httpAddress());
       try {
         StatusReport status =
             cluster
-                .request("GET", ClusterOptions.STATUS)
+                .client()
+                .request("GET", ClusterClient.STATUS)
                 .to(address)
                 .within(STATUS_LIMIT)
+                .send()
                 .read(StatusReport.class);
         return member.incarnation().equals(status.incarnation()) ? address : null;
       } catch (IOException e) {
@@ -242,7 +248,11 @@ public final class BackupCommand implements Callable<Integer> {
 
     private void delete(Source node, String name) throws InterruptedException {
       try {
-        var _ = node.request("DELETE", SNAPSHOT).with("name", name).data(AdminAnswer.Named.class);
+        var _ =
+            node.request("DELETE", SNAPSHOT)
+                .with("name", name)
+                .send()
+                .data(AdminAnswer.Named.class);
       } catch (IOException e) {
         progress.note(
             "failed to delete the temporary backup "
@@ -268,6 +278,7 @@ public final class BackupCommand implements Callable<Integer> {
         sizes.putAll(
             node.request("GET", SNAPSHOT)
                 .with("name", name)
+                .send()
                 .data(AdminAnswer.FileSizes.class)
                 .files());
       }
@@ -308,7 +319,7 @@ public final class BackupCommand implements Callable<Integer> {
       private byte[] piece(String file, long offset) throws IOException, InterruptedException {
         Request request = node.request("GET", FILE).with("name", name);
         request.with("file", file).with("offset", offset);
-        return request.piece(client);
+        return request.sendWithRetries(client);
       }
     }
   }

@@ -2,8 +2,9 @@ package io.rafttsdb.cli.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.cli.command.ClusterOptions;
-import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.ClusterClient;
+import io.rafttsdb.cli.command.ClusterClient.Request;
+import io.rafttsdb.cli.command.TooLarge;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.AdminAnswer;
 import io.rafttsdb.storage.ShardFiles;
@@ -36,7 +37,7 @@ import java.util.stream.Stream;
  * @param isOfBackup lets blocks end in the future, as a backup's do if its cluster's clock was
  *     ahead
  */
-public record BlockUploader(ClusterOptions cluster, Progress progress, boolean isOfBackup) {
+public record BlockUploader(ClusterClient cluster, Progress progress, boolean isOfBackup) {
 
   private static final String UPLOAD = "/api/v1/admin/tsdb/upload";
   static final String IMPORT = "/api/v1/admin/tsdb/import";
@@ -69,6 +70,7 @@ public record BlockUploader(ClusterOptions cluster, Progress progress, boolean i
     return cluster
         .transfer("GET", UPLOAD)
         .with("block", id)
+        .send()
         .data(AdminAnswer.Uploaded.class)
         .known();
   }
@@ -129,7 +131,11 @@ public record BlockUploader(ClusterOptions cluster, Progress progress, boolean i
     progress.step("reading " + name);
     Upload upload = Upload.of(name, block);
     Map<String, Long> sizes =
-        upload.addTo(cluster.transfer("GET", UPLOAD)).data(AdminAnswer.Uploaded.class).files();
+        upload
+            .addTo(cluster.transfer("GET", UPLOAD))
+            .send()
+            .data(AdminAnswer.Uploaded.class)
+            .files();
     progress.step("sending " + name);
     for (Path file : files(block)) {
       String path = nameIn(block, file);
@@ -146,24 +152,29 @@ public record BlockUploader(ClusterOptions cluster, Progress progress, boolean i
   /** Sends the request to import a single block, and returns the outcome. */
   static Outcome outcome(Request request) throws IOException, InterruptedException {
     AdminAnswer.ImportedBlock block =
-        request.within(IMPORT_LIMIT).data(AdminAnswer.Imported.class).blocks().getFirst();
+        request.within(IMPORT_LIMIT).send().data(AdminAnswer.Imported.class).blocks().getFirst();
     return new Outcome(block.result(), block.conflicts(), block.differing());
   }
 
   private void send(Upload upload, String path, Path file, long from)
       throws IOException, InterruptedException {
     try (FileChannel channel = FileChannel.open(file);
-        HttpClient client = cluster.client()) {
+        HttpClient client = cluster.newHttpClient()) {
       long offset = from;
       int pieceBytes = PIECE_BYTES;
       do {
         byte[] piece = Channels.newInputStream(channel.position(offset)).readNBytes(pieceBytes);
         Request request = cluster.transfer("POST", UPLOAD).body(BodyPublishers.ofByteArray(piece));
         try {
-          var _ = upload.addTo(request).with("file", path).with("offset", offset).piece(client);
+          var _ =
+              upload
+                  .addTo(request)
+                  .with("file", path)
+                  .with("offset", offset)
+                  .sendWithRetries(client);
           offset += piece.length;
           progress.add(piece.length);
-        } catch (ClusterOptions.TooLarge e) {
+        } catch (TooLarge e) {
           pieceBytes = piece.length / 2;
           if (pieceBytes < PIECE_BYTES_MIN) {
             throw e;

@@ -3,8 +3,10 @@ package io.rafttsdb.cli.backup;
 import io.rafttsdb.cli.backup.BlockUploader.Outcome;
 import io.rafttsdb.cli.backup.ImportPlan.Step;
 import io.rafttsdb.cli.backup.RetentionCheck.Span;
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.cli.format.SeriesSelector;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
@@ -30,7 +32,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Imports the blocks of a directory, oldest first. A refused block does not stop the others. */
 record DirectoryImport(
-    ClusterOptions cluster, ImportLosses losses, BlockSupply supply, Options options) {
+    ClusterClient cluster,
+    CommandConsole console,
+    ImportLosses losses,
+    BlockSupply supply,
+    Options options) {
 
   private static final String META = SourceBlock.META;
   private static final String REFUSED = "refused";
@@ -103,7 +109,7 @@ record DirectoryImport(
   /** Unlike a restore, an import changes no setting. */
   private void warnOfTenants(String label, String ofCluster) {
     if (!label.isEmpty() && !label.equals(ofCluster) && options.labels.tenant() == null) {
-      cluster.say(
+      console.say(
           "warning: the backup has tenants by the label "
               + label
               + ", which is not this cluster's tenant_label: their series will not be kept apart");
@@ -149,7 +155,7 @@ record DirectoryImport(
     }
     try (Progress progress =
         Progress.of(
-            cluster.command(),
+            console.command(),
             Progress.Unit.BYTES,
             spans.stream().mapToLong(Span::sizeBytes).sum())) {
       int downsampled = reportLeftOut(plan, totals, progress);
@@ -214,17 +220,17 @@ record DirectoryImport(
     if (areOfTenants) {
       blocks.removeIf(block -> !block.hasTenant() || !block.tenant().equals(tenant));
       if (blocks.isEmpty()) {
-        cluster.say("not done: there are no blocks of the tenant " + tenant);
+        console.say("not done: there are no blocks of the tenant " + tenant);
         return false;
       }
     }
     if (areOfTenants || choice.selects()) {
-      cluster.say("plan: only the series of the tenant " + tenant + " are imported");
+      console.say("plan: only the series of the tenant " + tenant + " are imported");
       return true;
     }
     for (SourceBlock block : blocks) {
       if (!block.tenant().isEmpty() && !block.tenant().equals(tenant)) {
-        cluster.say(
+        console.say(
             "not done: these blocks are in the directory of the tenant "
                 + block.tenant()
                 + ". To give them to another, pass --label "
@@ -245,7 +251,7 @@ record DirectoryImport(
                 .stream()
                 .toList();
     for (SourceBlock block : checked) {
-      supply.holdIndex(block.path(), Progress.hidden(cluster.command()));
+      supply.holdIndex(block.path(), Progress.hidden(console.command()));
       checkOwner(block, choice);
     }
     return true;
@@ -292,7 +298,7 @@ record DirectoryImport(
     for (Path source : chosen.isEmpty() ? sources : chosen) {
       blocks.addAll(blocks(source));
       for (Path block : incomplete(source)) {
-        cluster.say(
+        console.say(
             "block "
                 + block.getFileName()
                 + ": skipped: it has no "
@@ -310,12 +316,12 @@ record DirectoryImport(
       throws IOException {
     for (BackupBlock block : backup.blocks()) {
       if (!isBlock(supply.directory()) && !isBlock(supply.pathOf(block))) {
-        cluster.say(missing(block));
+        console.say(missing(block));
         totals.add(REFUSED);
       }
     }
     for (Path stray : strays(supply.directory(), backup)) {
-      cluster.say(skipped(stray));
+      console.say(skipped(stray));
       totals.add(SKIPPED);
     }
     return blocks(supply.directory()).stream().filter(backup::names).toList();
@@ -324,27 +330,27 @@ record DirectoryImport(
   /** Prints the plan, and returns whether to follow it. */
   private boolean explain(ImportPlan plan, List<Step> steps, LabelRules rules)
       throws IOException, InterruptedException {
-    plan.summary().forEach(cluster::say);
+    plan.summary().forEach(console::say);
     if (steps.stream().anyMatch(Step::fillsOnlyGaps)) {
-      cluster.say(
+      console.say(
           "plan: where the cluster has samples of a series already, only their gaps are filled");
     }
     if (plan.lacksTenant()) {
-      cluster.say(
+      console.say(
           "not done: these blocks are of a tenant of Mimir, but don't say of which. Name it with --tenant NAME, or import them without a tenant with --label "
               + rules.tenantLabel()
               + "=");
       return false;
     }
     List<String> merges = plan.merges();
-    merges.forEach(cluster::say);
+    merges.forEach(console::say);
     if (!merges.isEmpty() && !losses.acceptsLoss()) {
-      cluster.say(
+      console.say(
           "not done: nothing was imported. To merge them, pass " + ImportLosses.ACCEPT_LOSS);
       return false;
     }
-    plan.warnings().forEach(warning -> cluster.say("warning: " + warning));
-    return new DuplicateCheck(cluster, rules).admits(plan, supply);
+    plan.warnings().forEach(warning -> console.say("warning: " + warning));
+    return new DuplicateCheck(cluster, console, rules).admits(plan, supply);
   }
 
   /** Returns how many it has counted as refused. */
@@ -426,7 +432,7 @@ record DirectoryImport(
                 ? CommandErrors.text(e)
                 : "is not valid block metadata";
         totals.add(REFUSED);
-        cluster.say("block " + block.getFileName() + ": refused: its " + META + " " + why);
+        console.say("block " + block.getFileName() + ": refused: its " + META + " " + why);
       }
     }
 
@@ -447,7 +453,7 @@ record DirectoryImport(
                 ? importing.ofForeign(step, spanOf(step)).result()
                 : takeFrom(backup, importing, step);
       }
-    } catch (ClusterOptions.Refused e) {
+    } catch (Refused e) {
       outcome = REFUSED + ": " + e.getMessage();
     } catch (NoSuchFileException e) {
       throw new IOException(

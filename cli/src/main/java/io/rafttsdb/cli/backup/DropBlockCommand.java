@@ -3,6 +3,7 @@ package io.rafttsdb.cli.backup;
 import static java.util.Objects.requireNonNullElse;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
@@ -59,6 +60,7 @@ public final class DropBlockCommand implements Callable<Integer> {
   private boolean acceptLoss;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   static String describe(LostBlock lost) {
     return "block "
@@ -87,37 +89,39 @@ public final class DropBlockCommand implements Callable<Integer> {
       throw cluster.usage("expected the ULID of a block, got " + block);
     }
     LostBlock lost = ask(block, "false");
-    cluster.say("No node has an intact copy of " + describe(lost));
+    console.say("No node has an intact copy of " + describe(lost));
     if (!acceptLoss) {
-      cluster.say(
+      console.say(
           "Nothing was dropped. If you have a backup, import it. To drop the block and"
               + " lose its data:");
-      cluster.say("  " + ProgramName.calledAs() + " drop-block " + block + " --accept-loss");
+      console.say("  " + ProgramName.calledAs() + " drop-block " + block + " --accept-loss");
       return ExitCode.NOT_DONE;
     }
     var _ = ask(block, "true");
-    cluster.say(
+    console.say(
         "Dropped. Samples of that range are lost unless another block or a backup has them.");
     return ExitCode.OK;
   }
 
   private LostBlock ask(String ulid, String acceptsLoss) throws IOException, InterruptedException {
-    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+    try (Progress progress = Progress.of(console.command(), Progress.Unit.TIME, 0)) {
       progress.step("searching the nodes' disks");
       return cluster
+          .client()
           .request("POST", DROP_BLOCK)
           .with("block", ulid)
           .with("accept_loss", acceptsLoss)
           .within(SEARCH_LIMIT)
+          .send()
           .data(LostBlock.class);
     }
   }
 
   private int list() throws IOException, InterruptedException {
     List<LostBlock> blocks =
-        cluster.request("GET", LOST_BLOCKS).data(LostBlock.Listed.class).blocks();
+        cluster.client().request("GET", LOST_BLOCKS).send().data(LostBlock.Listed.class).blocks();
     if (blocks.isEmpty()) {
-      cluster.say(
+      console.say(
           "No block is known to be lost. "
               + ProgramName.calledAs()
               + " verify checks every block.");
@@ -125,7 +129,7 @@ public final class DropBlockCommand implements Callable<Integer> {
     }
     for (LostBlock each : blocks) {
       List<String> silent = requireNonNullElse(each.unanswered(), List.of());
-      cluster.say(
+      console.say(
           silent.isEmpty()
               ? "lost: " + describe(each)
               : "lost unless it is on " + String.join(" or ", silent) + ": " + describe(each));

@@ -2,7 +2,8 @@ package io.rafttsdb.cli.backup;
 
 import static io.rafttsdb.cli.terminal.Terminal.shellWord;
 
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.Progress;
@@ -85,7 +86,8 @@ final class DuplicateCheck {
     }
   }
 
-  private final ClusterOptions cluster;
+  private final ClusterClient cluster;
+  private final CommandConsole console;
   private final LabelRules rules;
 
   /** What was found, by its remedy. */
@@ -96,8 +98,9 @@ final class DuplicateCheck {
 
   private final Set<String> warnings = new TreeSet<>();
 
-  DuplicateCheck(ClusterOptions cluster, LabelRules rules) {
+  DuplicateCheck(ClusterClient cluster, CommandConsole console, LabelRules rules) {
     this.cluster = cluster;
+    this.console = console;
     this.rules = rules;
   }
 
@@ -124,7 +127,7 @@ final class DuplicateCheck {
     if (rules.options().allowsDuplicates()) {
       return true;
     }
-    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0);
+    try (Progress progress = Progress.of(console.command(), Progress.Unit.TIME, 0);
         RaftTsdbClient client = cluster.connect()) {
       for (Source source : sources) {
         progress.step("comparing the series of " + source.block.name() + " with the cluster's");
@@ -139,15 +142,15 @@ final class DuplicateCheck {
       }
     }
     lookAlikes.forEach(this::judge);
-    warnings.stream().limit(SHOWN_MAX).forEach(warning -> cluster.say("warning: " + warning));
+    warnings.stream().limit(SHOWN_MAX).forEach(warning -> console.say("warning: " + warning));
     findings.entrySet().stream()
         .limit(SHOWN_MAX)
         .forEach(finding -> {
-          cluster.say(finding.getValue());
-          cluster.say("  " + finding.getKey());
+          console.say(finding.getValue());
+          console.say("  " + finding.getKey());
         });
     if (!findings.isEmpty()) {
-      cluster.say("not done: nothing was imported. To import all the same, pass " + OVERRIDE);
+      console.say("not done: nothing was imported. To import all the same, pass " + OVERRIDE);
     }
     return findings.isEmpty();
   }

@@ -3,6 +3,7 @@ package io.rafttsdb.cli.backup;
 import static java.util.Objects.requireNonNullElse;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.format.CsvSamples;
@@ -223,6 +224,7 @@ public final class ImportCommand implements Callable<Integer>, ClusterOptions.Se
 
   @Mixin private BucketOptions buckets;
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   private final InstantSource clock = InstantSource.system();
 
@@ -230,8 +232,8 @@ public final class ImportCommand implements Callable<Integer>, ClusterOptions.Se
   public Integer call() throws IOException, InterruptedException {
     checkOptions();
     if (cluster.tenant().isPresent()
-        && cluster.settings().getOrDefault(Settings.TENANT_LABEL.name(), "").isEmpty()) {
-      cluster.say("not done: the cluster has no tenants. Set tenant_label first (docs/tenants.md)");
+        && cluster.client().settings().getOrDefault(Settings.TENANT_LABEL.name(), "").isEmpty()) {
+      console.say("not done: the cluster has no tenants. Set tenant_label first (docs/tenants.md)");
       return ExitCode.NOT_DONE;
     }
     try {
@@ -240,10 +242,10 @@ public final class ImportCommand implements Callable<Integer>, ClusterOptions.Se
           ? ExitCode.OK
           : ExitCode.NOT_DONE;
     } catch (WrongEncoding e) {
-      cluster.say("not done: " + path + ": " + e.getMessage() + TextFile.ENCODING_ADVICE);
+      console.say("not done: " + path + ": " + e.getMessage() + TextFile.ENCODING_ADVICE);
       return ExitCode.NOT_DONE;
     } catch (UnreadableText | TenantChoice.NamesAnother e) {
-      cluster.say("not done: " + path + ": " + e.getMessage());
+      console.say("not done: " + path + ": " + e.getMessage());
       return ExitCode.NOT_DONE;
     }
   }
@@ -277,7 +279,7 @@ public final class ImportCommand implements Callable<Integer>, ClusterOptions.Se
     try (BackupPlace place = buckets.open(path);
         Bucket bucket = new Bucket(address)) {
       BlockSupply supply;
-      try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+      try (Progress progress = Progress.of(console.command(), Progress.Unit.TIME, 0)) {
         supply =
             place.name() != null
                     && place.store().names().contains(place.name())
@@ -299,7 +301,8 @@ public final class ImportCommand implements Callable<Integer>, ClusterOptions.Se
               + (supply instanceof BucketMirror ? "; download a text file first" : ""));
     }
     return new DirectoryImport(
-            cluster,
+            cluster.client(),
+            console,
             losses(),
             supply,
             new DirectoryImport.Options(labelOptions(selector()), scratch, isDryRun))
@@ -350,16 +353,16 @@ public final class ImportCommand implements Callable<Integer>, ClusterOptions.Se
     Map<String, String> settings =
         isDryRun && cluster.tenant().isEmpty()
             ? Map.of(SettingsTable.BUCKET_LABEL.name(), ProtocolSettings.DEFAULT.bucketLabel())
-            : cluster.settings();
+            : cluster.client().settings();
     LabelRules rules = LabelRules.of(labelOptions(SeriesSelector.ALL), settings);
     LabelChanges changes = rules.ofText(selector());
     String bucketLabel = settings.getOrDefault(SettingsTable.BUCKET_LABEL.name(), "");
     SampleReader text = (in, sink, report) -> read(in, sink, report, changes, bucketLabel);
     Instant newest = clock.instant().plus(AHEAD_MAX);
     return isDryRun
-        ? new TextImport.Preview(cluster.command(), newest, scratch, acceptLoss)
+        ? new TextImport.Preview(console.command(), newest, scratch, acceptLoss)
             .run(file, sizeBytes, text, changes)
-        : new TextImport(cluster, losses(), newest, scratch)
+        : new TextImport(cluster.client(), console, losses(), newest, scratch)
             .run(file, sizeBytes, text, changes, rules);
   }
 
@@ -412,6 +415,6 @@ public final class ImportCommand implements Callable<Integer>, ClusterOptions.Se
   }
 
   private ImportLosses losses() throws IOException, InterruptedException {
-    return new ImportLosses(cluster, clock.instant(), acceptLoss);
+    return new ImportLosses(cluster.client(), console, clock.instant(), acceptLoss);
   }
 }

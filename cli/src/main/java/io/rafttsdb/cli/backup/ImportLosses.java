@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.cli.backup.BlockUploader.Outcome;
 import io.rafttsdb.cli.backup.RetentionCheck.Loss;
 import io.rafttsdb.cli.backup.RetentionCheck.Span;
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.Answer;
+import io.rafttsdb.cli.command.ClusterClient;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
@@ -18,7 +20,6 @@ import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.SeriesTally;
 import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -34,7 +35,8 @@ public final class ImportLosses {
 
   static final String ACCEPT_LOSS = "--accept-loss";
 
-  private final ClusterOptions cluster;
+  private final ClusterClient cluster;
+  private final CommandConsole console;
   private final RetentionCheck retention;
   private final boolean acceptsLoss;
   private boolean isBackfill;
@@ -47,17 +49,18 @@ public final class ImportLosses {
   private long outranked;
   private long differing;
 
-  ImportLosses(ClusterOptions cluster, Instant now, boolean acceptsLoss)
+  ImportLosses(ClusterClient cluster, CommandConsole console, Instant now, boolean acceptsLoss)
       throws IOException, InterruptedException {
     this.cluster = cluster;
+    this.console = console;
     this.retention = RetentionCheck.of(cluster, now);
     this.acceptsLoss = acceptsLoss;
   }
 
   /** A backfill fills gaps: it expects to meet values that were recorded before. */
-  public static ImportLosses ofBackfill(ClusterOptions cluster, Instant now)
+  public static ImportLosses ofBackfill(ClusterClient cluster, CommandConsole console, Instant now)
       throws IOException, InterruptedException {
-    ImportLosses losses = new ImportLosses(cluster, now, false);
+    ImportLosses losses = new ImportLosses(cluster, console, now, false);
     losses.isBackfill = true;
     return losses;
   }
@@ -149,7 +152,7 @@ public final class ImportLosses {
   /** Reports that the description of a backup can't be read. */
   void unverified(String why) {
     isUnverified = true;
-    cluster.say("warning: " + why);
+    console.say("warning: " + why);
   }
 
   /** The spans of these blocks with their sizes in the cluster's encoding, where that matters. */
@@ -296,7 +299,7 @@ public final class ImportLosses {
     if (imported.isEmpty()) {
       return List.of();
     }
-    HttpResponse<String> answer = cluster.request("GET", DropBlockCommand.LOST_BLOCKS).send();
+    Answer answer = cluster.request("GET", DropBlockCommand.LOST_BLOCKS).send();
     if (answer.statusCode() != 200) {
       throw new IOException(
           "can't tell whether the samples are readable: " + answer.body().strip());

@@ -1,6 +1,6 @@
 package io.rafttsdb.cli.backup;
 
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.storage.api.BlockLabels;
@@ -68,10 +68,10 @@ final class ImportedBackup {
         .toList();
   }
 
-  void verify(Path block) throws ClusterOptions.Refused {
+  void verify(Path block) throws Refused {
     Optional<String> damage = described(block).damageIn(directory);
     if (damage.isPresent()) {
-      throw new ClusterOptions.Refused(
+      throw new Refused(
           "it is damaged: " + damage.get() + ". Import these samples from another backup");
     }
   }

@@ -4,10 +4,13 @@ import io.rafttsdb.cli.backup.BackupChoice.Chosen;
 import io.rafttsdb.cli.backup.BlockUploader.Outcome;
 import io.rafttsdb.cli.backup.RetentionCheck.Loss;
 import io.rafttsdb.cli.backup.RetentionCheck.Span;
+import io.rafttsdb.cli.command.ClusterClient.Request;
 import io.rafttsdb.cli.command.ClusterOptions;
-import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.cli.command.TemporaryDirectory;
+import io.rafttsdb.cli.command.TooLarge;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.AdminAnswer;
@@ -110,6 +113,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Mixin private BucketOptions buckets;
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   private final InstantSource clock = InstantSource.system();
 
@@ -120,11 +124,13 @@ public final class RestoreCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     try (BackupPlace place = buckets.open(from)) {
       Chosen chosen =
-          new BackupChoice(cluster.command(), cluster, takesLatest).choose(place).orElse(null);
+          new BackupChoice(console.command(), cluster.client(), takesLatest)
+              .choose(place)
+              .orElse(null);
       if (chosen == null) {
         return ExitCode.NOT_DONE;
       }
-      cluster.say("restoring " + chosen.place());
+      console.say("restoring " + chosen.place());
       try (BlockSupply supply =
           BlockSupply.ofBackup(chosen.place(), chosen.backup().description(), scratch)) {
         return restore(chosen, supply) ? ExitCode.OK : ExitCode.NOT_DONE;
@@ -136,14 +142,17 @@ public final class RestoreCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     BackupDescription backup = chosen.backup().description();
     StateRestore state =
-        new StateRestore(cluster, Objects.requireNonNullElse(backup.state(), BackupState.NONE));
+        new StateRestore(
+            cluster.client(),
+            console,
+            Objects.requireNonNullElse(backup.state(), BackupState.NONE));
     if (!state.keepsTenants()) {
       return false;
     }
     RetentionCheck retention =
-        RetentionCheck.of(cluster, clock.instant()).withSettings(state.plannedSettings());
+        RetentionCheck.of(cluster.client(), clock.instant()).withSettings(state.plannedSettings());
 
-    BackupCheck check = new BackupCheck(cluster, chosen, supply);
+    BackupCheck check = new BackupCheck(cluster.client(), console, chosen, supply);
     List<BackupBlock> blocks = check.intactBlocks();
     List<Span> spans = check.spans(blocks, retention.withStoredFrom(backup.upToMs()));
     if (!mayGoOn(backup, blocks, spans, retention)) {
@@ -152,7 +161,7 @@ public final class RestoreCommand implements Callable<Integer> {
     // This refuses a cluster that is not new, so it comes before any other change.
     boolean isOnNode = prepare(supply.directory(), backup);
     state.restoreSettings();
-    SizeLimitWatch sizes = new SizeLimitWatch(cluster, retention.settings());
+    SizeLimitWatch sizes = new SizeLimitWatch(cluster.client(), retention.settings());
     BlockUploader.Totals totals = importBlocks(chosen, supply, blocks, isOnNode, sizes);
     state.restoreMetadata();
     if (!skipsRules) {
@@ -160,7 +169,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
     state.restoreAlertmanagers(sendsAlerts);
     if (backup.state() == null) {
-      cluster.say(
+      console.say(
           "this backup is from an earlier release and has no rules, settings or metadata: load the"
               + " rules and change the settings yourself");
     }
@@ -175,7 +184,7 @@ public final class RestoreCommand implements Callable<Integer> {
       RetentionCheck retention) {
     boolean isIntact = blocks.size() == backup.blocks().size();
     if (!isIntact) {
-      cluster.say(
+      console.say(
           "To get those samples, restore another backup, or import one that has them after this"
               + " restore");
       warnOfLostWinners(backup, blocks);
@@ -184,25 +193,25 @@ public final class RestoreCommand implements Callable<Integer> {
     List<Span> all = new ArrayList<>(retention.withStoredFrom(backup.upToMs()).stored());
     all.addAll(spans);
     List<Loss> losses = retention.withStoredFrom(Long.MAX_VALUE).losses(all);
-    losses.forEach(loss -> cluster.say(loss.toString()));
+    losses.forEach(loss -> console.say(loss.toString()));
     List<RetentionFilter> filters = retention.filtersReaching(all);
-    filters.forEach(filter -> cluster.say(retention.describe(filter)));
+    filters.forEach(filter -> console.say(retention.describe(filter)));
     boolean filtersLoseMore =
         filters.stream().anyMatch(filter -> losesMore(filter, backup, retention));
     if (acceptsLoss || (isIntact && losses.isEmpty() && !filtersLoseMore)) {
       return true;
     }
     if (filtersLoseMore) {
-      cluster.say("To keep those samples, first set longer filters, or none:");
-      cluster.say("  " + StateRestore.settingsCommand(cluster, "retention_filter="));
+      console.say("To keep those samples, first set longer filters, or none:");
+      console.say("  " + StateRestore.settingsCommand(cluster.client(), "retention_filter="));
     }
     if (!losses.isEmpty()) {
       String changes =
           losses.stream().map(loss -> remedy(loss, backup)).collect(Collectors.joining(" "));
-      cluster.say("To keep them, first raise the retention:");
-      cluster.say("  " + StateRestore.settingsCommand(cluster, changes));
+      console.say("To keep them, first raise the retention:");
+      console.say("  " + StateRestore.settingsCommand(cluster.client(), changes));
     }
-    cluster.say(
+    console.say(
         "not done: nothing was changed. To restore without those samples, add --accept-loss");
     return false;
   }
@@ -226,7 +235,7 @@ public final class RestoreCommand implements Callable<Integer> {
           .filter(winner -> !intact.contains(winner))
           .findFirst()
           .ifPresent(lost ->
-              cluster.say(
+              console.say(
                   "warning: block "
                       + block.ulid()
                       + " overlaps block "
@@ -254,7 +263,7 @@ public final class RestoreCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     try {
       return prepare(directory, backup.withoutState().toBytes());
-    } catch (ClusterOptions.TooLarge e) {
+    } catch (TooLarge e) {
       // Only the times are needed if the blocks come from here. Otherwise the node reads its own
       // description.
       return Files.exists(directory.resolve(BackupDirectory.DESCRIPTION))
@@ -267,9 +276,9 @@ public final class RestoreCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     try {
       return prepare(directory, backup.toBytes());
-    } catch (ClusterOptions.TooLarge e) {
+    } catch (TooLarge e) {
       boolean isHere = prepare(directory, backup.withoutTurns().toBytes());
-      cluster.say(
+      console.say(
           "the turns of OTLP senders were too large for a request and are left out, so the rate of"
               + " copies that share a series may jump once");
       return isHere;
@@ -280,11 +289,16 @@ public final class RestoreCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     Request request =
         cluster
+            .client()
             .transfer("POST", RESTORE)
             .with("dir", directory)
             .with(BackupEndpoints.SETS_MISSING, true)
             .body(BodyPublishers.ofByteArray(description));
-    return request.within(BlockUploader.IMPORT_LIMIT).data(AdminAnswer.Restoring.class).here();
+    return request
+        .within(BlockUploader.IMPORT_LIMIT)
+        .send()
+        .data(AdminAnswer.Restoring.class)
+        .here();
   }
 
   private BlockUploader.Totals importBlocks(
@@ -303,9 +317,9 @@ public final class RestoreCommand implements Callable<Integer> {
     long bytes = blocks.stream().mapToLong(block -> block.facts().sizeBytes()).sum();
     try (Progress progress =
         isSent
-            ? Progress.of(cluster.command(), Progress.Unit.BYTES, bytes)
-            : Progress.of(cluster.command(), Progress.Unit.BLOCKS, blocks.size())) {
-      BlockUploader sender = new BlockUploader(cluster, progress, true);
+            ? Progress.of(console.command(), Progress.Unit.BYTES, bytes)
+            : Progress.of(console.command(), Progress.Unit.BLOCKS, blocks.size())) {
+      BlockUploader sender = new BlockUploader(cluster.client(), progress, true);
       for (int i = 0; i < blocks.size(); i++) {
         String name = blocks.get(i).ulid().toString();
         Path block = directory.resolve(name);
@@ -350,11 +364,13 @@ public final class RestoreCommand implements Callable<Integer> {
       return chosen.backup().description().outrankedSamples(block, supply.directory());
     }
     return cluster
+        .client()
         .transfer("GET", RESTORE)
         .with("dir", supply.directory())
         .with("block", block.ulid())
         .with("outranked", true)
         .within(BlockUploader.IMPORT_LIMIT)
+        .send()
         .data(AdminAnswer.Outranked.class)
         .outranked();
   }
@@ -367,7 +383,7 @@ public final class RestoreCommand implements Callable<Integer> {
       }
       supply.hold(List.of(block), sender.progress());
       return sender.send(block, BlockLabels.NONE, !acceptsLoss);
-    } catch (ClusterOptions.Refused e) {
+    } catch (Refused e) {
       if (!String.valueOf(e.getMessage()).contains(OVER_SIZE_LIMIT)) {
         throw e;
       }
@@ -388,26 +404,26 @@ public final class RestoreCommand implements Callable<Integer> {
       String summary, List<String> omissions, int leftOut, SizeLimitWatch sizes) {
     List<String> lacking = new ArrayList<>(omissions);
     if (leftOut > 0) {
-      cluster.say(
+      console.say(
           "the blocks take more space in this cluster than in the backup, and the next one would"
               + " exceed retention_size. Raise it and run the restore again, or add --accept-loss"
               + " to let the oldest blocks be dropped");
       lacking.add("the newest " + Humanize.count(leftOut, "block"));
     }
     if (unexplainedConflicts > 0 && !acceptsLoss) {
-      cluster.say(
+      console.say(
           "the values that were kept may differ from what the old cluster served. To accept them,"
               + " run the restore again with --accept-loss. To replace them, delete them and"
               + " import the backup");
       lacking.add(Humanize.samples(unexplainedConflicts));
     }
     if (sizes.isExceeded() && !acceptsLoss) {
-      cluster.say(
+      console.say(
           "the blocks take more space in this cluster than in the backup, and retention_size drops"
               + " the oldest. Raise it, then run the restore again");
       lacking.add("the oldest blocks");
     }
-    cluster.say(
+    console.say(
         lacking.isEmpty()
             ? "restored " + summary
             : "not done: restored " + summary + ", but not " + String.join(", ", lacking));

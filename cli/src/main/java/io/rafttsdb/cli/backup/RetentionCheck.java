@@ -2,7 +2,7 @@ package io.rafttsdb.cli.backup;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterShard;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.terminal.Humanize;
@@ -67,7 +67,7 @@ public record RetentionCheck(Settings settings, int shards, List<Span> stored, I
   }
 
   /** Reads the settings and the blocks of a cluster. */
-  public static RetentionCheck of(ClusterOptions cluster, Instant now)
+  public static RetentionCheck of(ClusterClient cluster, Instant now)
       throws IOException, InterruptedException {
     Map<ClusterShard, List<Span>> byShard = blocksByShard(cluster);
     int shards = byShard.keySet().stream().mapToInt(ClusterShard::pieces).max().orElseThrow();
@@ -76,15 +76,15 @@ public record RetentionCheck(Settings settings, int shards, List<Span> stored, I
   }
 
   /** Shards that share a block after a split each count their part of its size. */
-  static Map<ClusterShard, List<Span>> blocksByShard(ClusterOptions cluster)
+  static Map<ClusterShard, List<Span>> blocksByShard(ClusterClient cluster)
       throws IOException, InterruptedException {
     return ClusterShard.askAll(cluster, shard -> blocksOf(cluster, shard));
   }
 
-  private static List<Span> blocksOf(ClusterOptions cluster, int shard)
+  private static List<Span> blocksOf(ClusterClient cluster, int shard)
       throws IOException, InterruptedException {
     BlocksReport manifest =
-        cluster.request("GET", BLOCKS).with("shard", shard).read(BlocksReport.class);
+        cluster.request("GET", BLOCKS).with("shard", shard).send().read(BlocksReport.class);
     return manifest.blocks().stream().map(RetentionCheck::span).toList();
   }
 

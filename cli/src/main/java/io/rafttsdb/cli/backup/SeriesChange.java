@@ -1,7 +1,7 @@
 package io.rafttsdb.cli.backup;
 
-import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.CommandErrors;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.cli.format.SeriesSelector;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.settings.OperatorPairs;
@@ -64,8 +64,7 @@ record SeriesChange(
   }
 
   /** The block itself if none of its series changes. */
-  Changed on(Path block, Path work, Progress progress)
-      throws ClusterOptions.Refused, InterruptedException {
+  Changed on(Path block, Path work, Progress progress) throws Refused, InterruptedException {
     SortedSet<String> strings = new TreeSet<>();
     Set<Labels> servers = new TreeSet<>();
     try {
@@ -84,7 +83,7 @@ record SeriesChange(
       }
       Optional<String> mixed = replicas.mixedShards(servers);
       if (mixed.isPresent()) {
-        throw new ClusterOptions.Refused(mixed.get());
+        throw new Refused(mixed.get());
       }
       progress.step("rewriting " + block.getFileName());
       if (servers.size() > 1) {
@@ -96,9 +95,9 @@ record SeriesChange(
       strings.addAll(tenants.values());
       return new Changed(ShardFiles.relabel(block, this::on, strings, work), !servers.isEmpty());
     } catch (TenantChoice.NamesAnother e) {
-      throw new ClusterOptions.Refused(String.valueOf(e.getMessage()));
+      throw new Refused(String.valueOf(e.getMessage()));
     } catch (IOException e) {
-      throw new ClusterOptions.Refused(
+      throw new Refused(
           "it can't be rewritten in " + work + " (--scratch): " + CommandErrors.text(e));
     }
   }

@@ -1,7 +1,7 @@
 package io.rafttsdb.cli.backup;
 
 import io.rafttsdb.cli.backup.RetentionCheck.Span;
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterShard;
 import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
@@ -15,12 +15,12 @@ import java.util.Map;
  */
 final class SizeLimitWatch {
 
-  private final ClusterOptions cluster;
+  private final ClusterClient cluster;
   private final long limitBytes;
   private final Map<Integer, Long> oldestMs = new HashMap<>();
   private boolean isExceeded;
 
-  SizeLimitWatch(ClusterOptions cluster, Settings settings) {
+  SizeLimitWatch(ClusterClient cluster, Settings settings) {
     this.cluster = cluster;
     this.limitBytes = settings.retentionBytes();
   }

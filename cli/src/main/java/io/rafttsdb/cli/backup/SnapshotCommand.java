@@ -1,6 +1,7 @@
 package io.rafttsdb.cli.backup;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.Progress;
@@ -34,13 +35,15 @@ public final class SnapshotCommand implements Callable<Integer> {
   private boolean skipHead;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-      String node = cluster.transferNode().node();
+    try (Progress progress = Progress.of(console.command(), Progress.Unit.TIME, 0)) {
+      String node = cluster.client().transferNode().node();
       AdminAnswer.Named made =
-          BackupCommand.snapshot(new BackupCommand.Source(cluster, node, null), skipHead, false);
+          BackupCommand.snapshot(
+              new BackupCommand.Source(cluster.client(), node, null), skipHead, false);
       progress.say(made.name());
       if (Terminal.isInteractive()) {
         progress.note("It is in the data directory of " + node + ".");

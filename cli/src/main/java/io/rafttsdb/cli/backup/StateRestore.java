@@ -3,10 +3,13 @@ package io.rafttsdb.cli.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.rafttsdb.cli.command.ClusterOptions;
-import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.Answer;
+import io.rafttsdb.cli.command.ClusterClient;
+import io.rafttsdb.cli.command.ClusterClient.Request;
 import io.rafttsdb.cli.command.ClusterRules;
 import io.rafttsdb.cli.command.ClusterShard;
+import io.rafttsdb.cli.command.CommandConsole;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.cli.command.SourceRecord;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
@@ -33,7 +36,6 @@ import io.rafttsdb.wire.Snappy;
 import io.rafttsdb.wire.WriteMessage;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -67,7 +69,8 @@ final class StateRestore {
   /** Each tenant may have limits of its own, and a follower passes them on in a URL. */
   private static final int SETTINGS_PER_REQUEST = 500;
 
-  private final ClusterOptions cluster;
+  private final ClusterClient cluster;
+  private final CommandConsole console;
   private final BackupState state;
   private final Map<String, String> wanted;
   private final Map<String, String> present;
@@ -76,12 +79,14 @@ final class StateRestore {
   private final List<String> omissions = new ArrayList<>();
 
   /** Reads the cluster's settings, and changes nothing yet. */
-  StateRestore(ClusterOptions cluster, BackupState state) throws IOException, InterruptedException {
+  StateRestore(ClusterClient cluster, CommandConsole console, BackupState state)
+      throws IOException, InterruptedException {
     this.cluster = cluster;
+    this.console = console;
     this.state = state;
     this.wanted = state.settingsToSet();
     SettingsReport answer =
-        cluster.request("GET", ClusterOptions.SETTINGS).read(SettingsReport.class);
+        cluster.request("GET", ClusterClient.SETTINGS).send().read(SettingsReport.class);
     this.present = answer.settings();
     this.explicit = answer.explicit();
     defaults.putAll(SettingsTable.texts(RuleSettings.DEFAULT));
@@ -102,7 +107,7 @@ final class StateRestore {
       return true;
     }
     String command = "`" + settingsCommand(cluster, TENANT_LABEL + "=" + label) + "`";
-    cluster.say(
+    console.say(
         "not done: the backup has tenants by the label "
             + label
             + ", which this cluster would not keep apart. "
@@ -151,16 +156,16 @@ final class StateRestore {
     for (String name : SettingsTable.WITH_RELABELING) {
       if (changes.containsKey(name)
           && StoredRelabeling.needsEarlierReader(state.settings().getOrDefault(name, ""))) {
-        cluster.say("setting " + name + ": rewritten to keep the meaning of an earlier release");
+        console.say("setting " + name + ": rewritten to keep the meaning of an earlier release");
       }
     }
     IdleFilters.in(SettingsTable.ofBlocks(plannedSettings()))
-        .forEach(idle -> cluster.say("warning: " + idle));
+        .forEach(idle -> console.say("warning: " + idle));
     awaitShards();
   }
 
   private void sayKept(String name) {
-    cluster.say(
+    console.say(
         "setting "
             + name
             + ": kept this cluster's "
@@ -173,7 +178,7 @@ final class StateRestore {
   private void set(Map<String, String> changes) throws IOException, InterruptedException {
     List<String> pairs =
         changes.entrySet().stream()
-            .map(each -> each.getKey() + "=" + ClusterOptions.escaped(each.getValue()))
+            .map(each -> each.getKey() + "=" + ClusterClient.escaped(each.getValue()))
             .toList();
     for (int from = 0; from < pairs.size(); from += SETTINGS_PER_REQUEST) {
       String form =
@@ -181,13 +186,13 @@ final class StateRestore {
               "&", pairs.subList(from, Math.min(pairs.size(), from + SETTINGS_PER_REQUEST)));
       send(
           cluster
-              .request("POST", ClusterOptions.SETTINGS)
+              .request("POST", ClusterClient.SETTINGS)
               .with(Confirmation.PARAMETER, true)
               .contentType("application/x-www-form-urlencoded")
               .body(BodyPublishers.ofString(form, UTF_8)));
     }
     changes.forEach((name, value) ->
-        cluster.say(
+        console.say(
             "setting "
                 + name
                 + ": changed from "
@@ -227,7 +232,7 @@ final class StateRestore {
   }
 
   private Settings settingsOf(int shard) throws IOException, InterruptedException {
-    Request request = cluster.request("GET", ClusterOptions.SETTINGS).with("shard", shard);
+    Request request = cluster.request("GET", ClusterClient.SETTINGS).with("shard", shard);
     return SettingsTable.ofBlocks(JsonRecords.read(send(request), SettingsReport.class).settings());
   }
 
@@ -249,7 +254,7 @@ final class StateRestore {
       for (int from = 0; from < missing.size(); from += FAMILIES_PER_REQUEST) {
         try {
           write(missing.subList(from, Math.min(missing.size(), from + FAMILIES_PER_REQUEST)));
-        } catch (ClusterOptions.Refused e) {
+        } catch (Refused e) {
           refusal = "the node " + e.getMessage();
         }
       }
@@ -257,7 +262,7 @@ final class StateRestore {
       refused += missing.isEmpty() ? 0 : missingMetadata(each.getKey(), each.getValue()).size();
     }
     if (written > 0) {
-      cluster.say("metadata: added for " + Humanize.count(written - refused, "metric"));
+      console.say("metadata: added for " + Humanize.count(written - refused, "metric"));
     }
     if (refused > 0) {
       omit("metadata of " + Humanize.count(refused, "metric"), refusal);
@@ -305,9 +310,9 @@ final class StateRestore {
         restoreRules(
             each.getValue(),
             RuleNamespaces.parse(loaded),
-            TENANT_RULES + ClusterOptions.escaped(tenant),
+            TENANT_RULES + ClusterClient.escaped(tenant),
             whose);
-      } catch (ClusterOptions.Refused e) {
+      } catch (Refused e) {
         omit("rules" + whose, "the node " + e.getMessage());
       }
     }
@@ -324,7 +329,7 @@ final class StateRestore {
       }
       List<RuleGroup> own = loaded.get(namespace);
       if (own != null && !RuleFile.write(own).equals(each.getValue())) {
-        cluster.say(
+        console.say(
             "rules " + namespace + whose + ": kept this cluster's, which differ from the backup's");
       } else if (own != null || add(namespace, each.getValue(), path, whose)) {
         restored.add(namespace);
@@ -372,11 +377,11 @@ final class StateRestore {
       throws IOException, InterruptedException {
     String what = "rules " + namespace + whose;
     try {
-      Request put = cluster.request("PUT", path + "/" + ClusterOptions.escaped(namespace));
+      Request put = cluster.request("PUT", path + "/" + ClusterClient.escaped(namespace));
       send(put.body(BodyPublishers.ofString(file, UTF_8)));
-      cluster.say(what + ": added");
+      console.say(what + ": added");
       return true;
-    } catch (ClusterOptions.Refused e) {
+    } catch (Refused e) {
       omit(what, "the node " + e.getMessage());
       return false;
     }
@@ -387,21 +392,21 @@ final class StateRestore {
     String saved = wanted.getOrDefault(ALERTMANAGERS, "");
     String own = present.getOrDefault(ALERTMANAGERS, "");
     if (!own.isEmpty()) {
-      cluster.say("alerts are sent to " + own + ", as already set in this cluster");
+      console.say("alerts are sent to " + own + ", as already set in this cluster");
     } else if (!saved.isEmpty() && isWanted) {
       set(Map.of(ALERTMANAGERS, saved));
     } else if (!saved.isEmpty()) {
-      cluster.say("alerts are NOT sent. Unless this is a drill, turn them on with:");
-      cluster.say("  " + settingsCommand(cluster, ALERTMANAGERS + "=" + saved.replace(" ", "")));
+      console.say("alerts are NOT sent. Unless this is a drill, turn them on with:");
+      console.say("  " + settingsCommand(cluster, ALERTMANAGERS + "=" + saved.replace(" ", "")));
     }
   }
 
-  static String settingsCommand(ClusterOptions cluster, String changes) {
+  static String settingsCommand(ClusterClient cluster, String changes) {
     return ProgramName.calledAs() + " settings " + changes + " --url " + cluster.url();
   }
 
   private void omit(String what, String why) {
-    cluster.say(what + ": not restored: " + why);
+    console.say(what + ": not restored: " + why);
     omissions.add(what);
   }
 
@@ -413,15 +418,15 @@ final class StateRestore {
   /** Retries while the cluster is unavailable, and returns the body of the answer. */
   private static String send(Request request) throws IOException, InterruptedException {
     Deadline deadline = Deadline.after(WAIT_MAX);
-    HttpResponse<String> answer = request.send();
+    Answer answer = request.send();
     while (answer.statusCode() == UNAVAILABLE && !deadline.isOver()) {
       Pause.of(PAUSE);
       answer = request.send();
     }
-    String problem = "says: " + ClusterOptions.readable(answer.statusCode(), answer.body());
+    String problem = "says: " + answer.readable();
     return switch (answer.statusCode() / 100) {
       case 2 -> answer.body();
-      case 4 -> throw new ClusterOptions.Refused(problem);
+      case 4 -> throw new Refused(problem);
       default -> throw new IOException(problem);
     };
   }

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rafttsdb.cli.backup.BlockUploader.Outcome;
 import io.rafttsdb.cli.backup.ImportPlan.Step;
 import io.rafttsdb.cli.backup.RetentionCheck.Span;
-import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.CommandErrors;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.ThanosMeta;
@@ -72,18 +72,18 @@ record StepImport(
           && replicas.stream()
               .flatMap(List::stream)
               .anyMatch(each -> !each.unreadable().isEmpty())) {
-        throw new ClusterOptions.Refused("none of its samples can be read");
+        throw new Refused("none of its samples can be read");
       }
       return block.isEmpty() ? EMPTY : send(step, block.get(), span);
     }
   }
 
   private static Optional<Path> rewrite(List<List<InspectedBlock>> replicas, Path work)
-      throws ClusterOptions.Refused, InterruptedException {
+      throws Refused, InterruptedException {
     try {
       return ShardFiles.rewrite(replicas, work);
     } catch (IOException e) {
-      throw new ClusterOptions.Refused(
+      throw new Refused(
           "it can't be rewritten in " + work + " (--scratch): " + CommandErrors.text(e));
     }
   }
@@ -96,7 +96,7 @@ record StepImport(
       for (SourceBlock block : replica) {
         try {
           replicas.getLast().add(inspect(block));
-        } catch (ClusterOptions.Refused e) {
+        } catch (Refused e) {
           if (step.blocks().size() == 1) {
             throw e;
           }
@@ -108,7 +108,7 @@ record StepImport(
     }
     replicas.removeIf(List::isEmpty);
     if (replicas.isEmpty()) {
-      throw new ClusterOptions.Refused("none of its blocks can be read");
+      throw new Refused("none of its blocks can be read");
     }
     return replicas;
   }
@@ -120,7 +120,7 @@ record StepImport(
     try {
       found = ShardFiles.inspect(block.path());
     } catch (IOException e) {
-      throw Files.exists(block.path()) ? new ClusterOptions.Refused(CommandErrors.text(e)) : e;
+      throw Files.exists(block.path()) ? new Refused(CommandErrors.text(e)) : e;
     }
     if (!found.overlapping().isEmpty()) {
       progress.say(
@@ -161,11 +161,11 @@ record StepImport(
   }
 
   /** No request could name such a tenant, so nobody but the operator would see its series. */
-  private void refuseInvalidTenant(SourceBlock block) throws ClusterOptions.Refused {
+  private void refuseInvalidTenant(SourceBlock block) throws Refused {
     String label = rules.tenantLabel();
     if (block.tenant().equals(block.change().tenants().get(label))
         && !TenantSettings.isName(block.tenant())) {
-      throw new ClusterOptions.Refused(
+      throw new Refused(
           "a tenant's name has "
               + TenantSettings.NAME_FORM
               + ". Import this tenant by itself, and rename it with --label "
@@ -174,7 +174,7 @@ record StepImport(
     }
   }
 
-  private void refuseMerging(Step step, Path block) throws ClusterOptions.Refused {
+  private void refuseMerging(Step step, Path block) throws Refused {
     MergeWatch.Found found = checkLabels(step, block);
     if (!found.contradicting().isEmpty()) {
       sender
@@ -184,15 +184,15 @@ record StepImport(
                   + found.contradicting());
     }
     if (!losses.allowsMerging(found.merged(), sender.progress())) {
-      throw new ClusterOptions.Refused("the labels would merge its series");
+      throw new Refused("the labels would merge its series");
     }
   }
 
-  private MergeWatch.Found checkLabels(Step step, Path block) throws ClusterOptions.Refused {
+  private MergeWatch.Found checkLabels(Step step, Path block) throws Refused {
     try {
       return merges.check(step, block);
     } catch (IOException e) {
-      throw new ClusterOptions.Refused(CommandErrors.text(e));
+      throw new Refused(CommandErrors.text(e));
     }
   }
 

@@ -1,7 +1,8 @@
 package io.rafttsdb.cli.backup;
 
 import io.rafttsdb.cli.backup.RetentionCheck.Span;
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.MetricDescriptions;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.format.ExactText;
@@ -34,7 +35,11 @@ import picocli.CommandLine.Model.CommandSpec;
  * sample, and the blocks take the samples' place there.
  */
 public record TextImport(
-    ClusterOptions cluster, ImportLosses losses, Instant newest, Path scratchParent) {
+    ClusterClient cluster,
+    CommandConsole console,
+    ImportLosses losses,
+    Instant newest,
+    Path scratchParent) {
 
   /** Returns whether the whole text was imported. A size of 0 means unknown. */
   boolean run(
@@ -44,8 +49,8 @@ public record TextImport(
       SampleBlocks blocks = new SampleBlocks(scratch.directory("samples"));
       ReadingReport report = new ReadingReport();
       long wrongTimes = read(in, sizeBytes, text, changes.selector(), blocks, report);
-      if (!losses.allowsMerging(changes.merged(), Progress.hidden(cluster.command()))) {
-        cluster.say("not done: nothing was imported");
+      if (!losses.allowsMerging(changes.merged(), Progress.hidden(console.command()))) {
+        console.say("not done: nothing was imported");
         return false;
       }
       return run(blocks, report.families(), rules) && report.wrongCount() + wrongTimes == 0;
@@ -67,14 +72,14 @@ public record TextImport(
         spans.add(ImportLosses.spanOf(block.path()));
       }
       if (!built.isEmpty()
-          && !new DuplicateCheck(cluster, rules)
+          && !new DuplicateCheck(cluster, console, rules)
               .admitsText(
                   built.getLast().path(),
                   Instant.ofEpochMilli(ImportLosses.rangeOf(built.getFirst().path()).minMs()))) {
         return false;
       }
       long samples = built.stream().mapToLong(BuiltBlock::samples).sum();
-      try (Progress sending = Progress.of(cluster.command(), Progress.Unit.SAMPLES, samples)) {
+      try (Progress sending = Progress.of(console.command(), Progress.Unit.SAMPLES, samples)) {
         List<Path> paths = built.stream().map(BuiltBlock::path).toList();
         if (!losses.admits(
             losses.asStored(new BlockSupply.Local(scratch.path()), paths, spans, sending),
@@ -104,7 +109,7 @@ public record TextImport(
       SampleBlocks blocks,
       ReadingReport report)
       throws IOException {
-    try (Progress reading = Progress.of(cluster.command(), Progress.Unit.BYTES, sizeBytes)) {
+    try (Progress reading = Progress.of(console.command(), Progress.Unit.BYTES, sizeBytes)) {
       reading.step("reading");
       PastSamples past = new PastSamples(blocks, report, newest, (_, _, _) -> {});
       text.read(new CountedInput(in, reading::add), past, report);
@@ -212,7 +217,7 @@ public record TextImport(
   private List<BuiltBlock> build(SampleBlocks blocks, Path directory)
       throws IOException, InterruptedException {
     List<BuiltBlock> built = new ArrayList<>();
-    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.SAMPLES, blocks.left())) {
+    try (Progress progress = Progress.of(console.command(), Progress.Unit.SAMPLES, blocks.left())) {
       progress.step("building blocks");
       blocks.make(block -> {
         long repeated = block.refused();
@@ -230,7 +235,7 @@ public record TextImport(
   private void send(List<BuiltBlock> built, SeriesChange change, Progress progress)
       throws IOException, InterruptedException {
     BlockUploader.Totals totals = new BlockUploader.Totals();
-    BlockUploader sender = new BlockUploader(cluster, Progress.hidden(cluster.command()), false);
+    BlockUploader sender = new BlockUploader(cluster, Progress.hidden(console.command()), false);
     for (BuiltBlock block : built) {
       progress.step("sending " + block.path().getFileName());
       try (TemporaryDirectory work = new TemporaryDirectory(scratchParent)) {

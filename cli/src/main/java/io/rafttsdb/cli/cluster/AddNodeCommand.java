@@ -1,6 +1,9 @@
 package io.rafttsdb.cli.cluster;
 
+import io.rafttsdb.cli.command.ClusterChange;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -44,16 +47,19 @@ public final class AddNodeCommand implements Callable<Integer> {
   private @Nullable String raft;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     int exitCode =
-        cluster
-            .request("POST", ClusterOptions.MEMBERS)
-            .with("http", http)
-            .with("name", name)
-            .with("raft", raft)
-            .change();
+        ClusterChange.await(
+            cluster
+                .client()
+                .request("POST", ClusterClient.MEMBERS)
+                .with("http", http)
+                .with("name", name)
+                .with("raft", raft),
+            console);
     if (exitCode == ExitCode.OK) {
       command
           .commandLine()

@@ -1,6 +1,9 @@
 package io.rafttsdb.cli.cluster;
 
+import io.rafttsdb.cli.command.ClusterChange;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -24,10 +27,12 @@ public final class DrainNodeCommand implements Callable<Integer> {
   private boolean isCancelled;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    String path = ClusterOptions.memberPath(name) + "/drain";
-    return cluster.request(isCancelled ? "DELETE" : "POST", path).change();
+    String path = ClusterClient.memberPath(name) + "/drain";
+    return ClusterChange.await(
+        cluster.client().request(isCancelled ? "DELETE" : "POST", path), console);
   }
 }

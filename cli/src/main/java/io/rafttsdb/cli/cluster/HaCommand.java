@@ -1,6 +1,7 @@
 package io.rafttsdb.cli.cluster;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
@@ -42,6 +43,7 @@ public final class HaCommand implements Callable<Integer> {
   private static final String UNKNOWN = "?";
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Option(names = "--json", description = "Print the node's JSON response.")
   private boolean json;
@@ -51,8 +53,8 @@ public final class HaCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    PrintWriter out = cluster.out();
-    String body = cluster.get(HaEndpoint.PATH);
+    PrintWriter out = console.out();
+    String body = cluster.client().get(HaEndpoint.PATH);
     if (json) {
       out.print(body);
       return ExitCode.OK;
@@ -75,7 +77,7 @@ public final class HaCommand implements Callable<Integer> {
     table.print(out);
     for (Line line : lines) {
       if (!line.preferredFor.isEmpty()) {
-        cluster.say(text(line.haSender) + " is preferred, for " + line.preferredFor);
+        console.say(text(line.haSender) + " is preferred, for " + line.preferredFor);
       }
     }
     return ExitCode.OK;
@@ -122,7 +124,7 @@ public final class HaCommand implements Callable<Integer> {
 
   /** Explains how to set up an HA pair, using the cluster's current label names. */
   private void howToBegin(PrintWriter out) throws IOException, InterruptedException {
-    Map<String, String> settings = cluster.settings();
+    Map<String, String> settings = cluster.client().settings();
     String label = settings.getOrDefault(Settings.REPLICA_LABEL.name(), "");
     boolean isOff = label.isEmpty();
     if (isOff) {
@@ -132,7 +134,7 @@ public final class HaCommand implements Callable<Integer> {
       out.println(
           ProgramName.example("  raft-tsdb settings " + Settings.REPLICA_LABEL + "=" + label)
               + " --url "
-              + cluster.url());
+              + cluster.client().url());
       out.println();
       out.println("Then let two Prometheus servers with the same targets write here, one with");
     } else {

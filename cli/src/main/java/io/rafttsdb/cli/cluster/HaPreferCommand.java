@@ -2,7 +2,9 @@ package io.rafttsdb.cli.cluster;
 
 import io.rafttsdb.cli.command.ArgumentTypes;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.ha.HaEndpoint;
@@ -52,32 +54,35 @@ final class HaPreferCommand implements Callable<Integer> {
   private Duration length;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (!cluster.command().parent().commandLine().getParseResult().matchedArgs().isEmpty()) {
+    if (!console.command().parent().commandLine().getParseResult().matchedArgs().isEmpty()) {
       throw cluster.usage("expected all options after prefer");
     }
     HaSender preferred = new HaSender(group, haSender);
     if (!length.isZero()) {
       List<HaSender> known =
-          HaCommand.lines(cluster.get(HaEndpoint.PATH)).stream()
+          HaCommand.lines(cluster.client().get(HaEndpoint.PATH)).stream()
               .map(HaCommand.Line::haSender)
               .toList();
       if (!known.contains(preferred)) {
-        throw new ClusterOptions.Refused(
+        throw new Refused(
             "has no HA sender " + HaCommand.text(preferred) + ", expected one of " + texts(known));
       }
     }
     String time = PrometheusDuration.format(length);
     String _ =
         cluster
+            .client()
             .request("POST", HaEndpoint.PATH)
             .with("cluster", group)
             .with("for", time)
             .with("replica", haSender)
+            .send()
             .text();
-    cluster.say(
+    console.say(
         length.isZero()
             ? "no sender" + HaCommand.of(group) + " is preferred any more"
             : HaCommand.text(preferred) + " writes all series that it sends, for " + time);

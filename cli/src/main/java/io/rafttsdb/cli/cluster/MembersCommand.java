@@ -1,6 +1,8 @@
 package io.rafttsdb.cli.cluster;
 
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.cluster.messages.MembersReport.Line;
@@ -21,14 +23,15 @@ public final class MembersCommand implements Callable<Integer> {
   private static final String ROW = "%-16s %-8s %-6s %-22s %-22s %12s %8s %10s%n";
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Option(names = "--json", description = "Print the node's JSON response.")
   private boolean json;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    PrintWriter out = cluster.out();
-    String body = cluster.get(ClusterOptions.MEMBERS);
+    PrintWriter out = console.out();
+    String body = cluster.client().get(ClusterClient.MEMBERS);
     if (json) {
       out.print(body);
     } else {

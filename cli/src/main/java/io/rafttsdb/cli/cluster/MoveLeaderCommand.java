@@ -1,6 +1,8 @@
 package io.rafttsdb.cli.cluster;
 
+import io.rafttsdb.cli.command.ClusterChange;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -29,9 +31,11 @@ public final class MoveLeaderCommand implements Callable<Integer> {
   private int shard;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    return cluster.request("POST", LEADER).with("shard", shard).with("to", name).change();
+    return ClusterChange.await(
+        cluster.client().request("POST", LEADER).with("shard", shard).with("to", name), console);
   }
 }

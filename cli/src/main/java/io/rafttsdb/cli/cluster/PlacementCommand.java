@@ -3,7 +3,9 @@ package io.rafttsdb.cli.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.cluster.moves.PlacementDetails;
 import io.rafttsdb.node.cluster.moves.PlacementEndpoint;
@@ -29,23 +31,24 @@ public final class PlacementCommand implements Callable<Integer> {
   private boolean isJson;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
-  static PlacementDetails details(ClusterOptions cluster) throws IOException, InterruptedException {
-    return request(cluster).read(PlacementDetails.class);
+  static PlacementDetails details(ClusterClient cluster) throws IOException, InterruptedException {
+    return request(cluster).send().read(PlacementDetails.class);
   }
 
-  private static ClusterOptions.Request request(ClusterOptions cluster) {
+  private static ClusterClient.Request request(ClusterClient cluster) {
     return cluster.request("GET", PlacementEndpoint.PATH).with("details", true).with("fresh", true);
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    byte[] answer = request(cluster).text().getBytes(UTF_8);
+    byte[] answer = request(cluster.client()).send().text().getBytes(UTF_8);
     PlacementOutput output = new PlacementOutput(JsonRecords.read(answer, PlacementDetails.class));
     if (isJson) {
-      cluster.out().println(JsonRecords.toLine(JsonRecords.read(answer, JsonNode.class)));
+      console.out().println(JsonRecords.toLine(JsonRecords.read(answer, JsonNode.class)));
     } else {
-      output.print(cluster.out());
+      output.print(console.out());
     }
     return output.isHealthy() ? ExitCode.OK : ExitCode.NOT_DONE;
   }

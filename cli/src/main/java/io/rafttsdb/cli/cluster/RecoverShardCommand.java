@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.cli.terminal.TextTable;
@@ -53,6 +54,7 @@ public final class RecoverShardCommand implements Callable<Integer> {
   private boolean isConfirmed;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -61,15 +63,15 @@ public final class RecoverShardCommand implements Callable<Integer> {
     }
     RecoveryState state = ask("GET");
     if (state.is("done")) {
-      cluster.say("nothing to do: " + state.text());
+      console.say("nothing to do: " + state.text());
       return ExitCode.OK;
     }
     if (!state.is("recovering") || from != null || acceptsLoss) {
-      cluster.say(state.text());
+      console.say(state.text());
       if (state.is("lost")) {
         showLosses(state);
       }
-      if (!isConfirmed && !Terminal.confirms("Continue?", cluster::say)) {
+      if (!isConfirmed && !Terminal.confirms("Continue?", console::say)) {
         return ExitCode.NOT_DONE;
       }
       state = ask("POST");
@@ -80,21 +82,21 @@ public final class RecoverShardCommand implements Callable<Integer> {
   private void showLosses(RecoveryState plan) {
     String survivor = requireNonNull(plan.from());
     if (survivor.isEmpty()) {
-      cluster.say(
+      console.say(
           "No replica has survived. An empty shard takes its place: all its samples are lost.");
     } else {
       TextTable table = new TextTable(List.of("SURVIVOR", "LOG INDEX", "SERIES", "MISSING BLOCKS"));
       requireNonNull(plan.survivors()).forEach(each -> table.add(cells(each)));
-      cluster.say("");
-      table.print(cluster.out());
-      cluster.say("");
-      cluster.say("A new shard is built from the replica on " + survivor + ", with its whole log.");
-      cluster.say(
+      console.say("");
+      table.print(console.out());
+      console.say("");
+      console.say("A new shard is built from the replica on " + survivor + ", with its whole log.");
+      console.say(
           "Samples and deletes that had not reached "
               + survivor
               + " are lost, even if they were acknowledged.");
     }
-    cluster.say(
+    console.say(
         "The removed nodes must never start on their old directories. This can't be undone.");
   }
 
@@ -114,28 +116,30 @@ public final class RecoverShardCommand implements Callable<Integer> {
     while (state.is("recovering")) {
       if (!said.equals(state.text())) { // a survivor with a newer log may take over
         said = state.text();
-        cluster.say(said);
+        console.say(said);
       }
       Pause.of(POLL_PAUSE);
       state = ask("GET");
     }
     if (!state.is("done")) {
-      cluster.say("not done: " + state.text());
-      cluster.say("The old replicas are kept. Repeat the command to try again.");
+      console.say("not done: " + state.text());
+      console.say("The old replicas are kept. Repeat the command to try again.");
       return ExitCode.NOT_DONE;
     }
-    cluster.say("done: " + state.text());
-    cluster.say(
+    console.say("done: " + state.text());
+    console.say(
         "The cluster now restores the other copies; raft-tsdb placement shows how far it is.");
     return ExitCode.OK;
   }
 
   private RecoveryState ask(String method) throws IOException, InterruptedException {
     return cluster
+        .client()
         .request(method, RecoverShardEndpoint.PATH)
         .with("shard", shard)
         .with("from", from)
         .with("accept_loss", acceptsLoss)
+        .send()
         .read(RecoveryState.class);
   }
 }

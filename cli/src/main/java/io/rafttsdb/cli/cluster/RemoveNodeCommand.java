@@ -1,6 +1,9 @@
 package io.rafttsdb.cli.cluster;
 
+import io.rafttsdb.cli.command.ClusterChange;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -30,12 +33,15 @@ public final class RemoveNodeCommand implements Callable<Integer> {
   private boolean force;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    return cluster
-        .request("DELETE", ClusterOptions.memberPath(name))
-        .with("force", force ? "true" : null)
-        .change();
+    return ClusterChange.await(
+        cluster
+            .client()
+            .request("DELETE", ClusterClient.memberPath(name))
+            .with("force", force ? "true" : null),
+        console);
   }
 }

@@ -1,6 +1,9 @@
 package io.rafttsdb.cli.cluster;
 
+import io.rafttsdb.cli.command.ClusterChange;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -52,15 +55,18 @@ public final class ReplaceNodeCommand implements Callable<Integer> {
   private boolean isCancelled;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    String path = ClusterOptions.memberPath(name) + "/replace";
-    return cluster
-        .request(isCancelled ? "DELETE" : "POST", path)
-        .with("http", http)
-        .with("raft", raft)
-        .with("force", force ? "true" : null)
-        .change();
+    String path = ClusterClient.memberPath(name) + "/replace";
+    return ClusterChange.await(
+        cluster
+            .client()
+            .request(isCancelled ? "DELETE" : "POST", path)
+            .with("http", http)
+            .with("raft", raft)
+            .with("force", force ? "true" : null),
+        console);
   }
 }

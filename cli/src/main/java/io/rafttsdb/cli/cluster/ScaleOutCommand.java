@@ -1,7 +1,10 @@
 package io.rafttsdb.cli.cluster;
 
+import io.rafttsdb.cli.command.Answer;
+import io.rafttsdb.cli.command.ClusterChange;
+import io.rafttsdb.cli.command.ClusterClient.Request;
 import io.rafttsdb.cli.command.ClusterOptions;
-import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
@@ -17,7 +20,6 @@ import io.rafttsdb.node.cluster.split.ScaleOutProgress;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -81,6 +83,7 @@ public final class ScaleOutCommand implements Callable<Integer> {
   private boolean cancels;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -88,17 +91,18 @@ public final class ScaleOutCommand implements Callable<Integer> {
       throw cluster.usage("expected either --shards N or --cancel");
     }
     if (cancels) {
-      return cluster.request("DELETE", ScaleOutEndpoint.PATH).change();
+      return ClusterChange.await(
+          cluster.client().request("DELETE", ScaleOutEndpoint.PATH), console);
     }
     ScaleOutPlan plan = whenAvailable(start().with("dry_run", true));
     Shape after = plan.after();
     if (!plan.inProgress()) {
       if (plan.before().equals(after)) {
-        cluster.say("nothing to do: the cluster has " + shape(after));
+        console.say("nothing to do: the cluster has " + shape(after));
         return ExitCode.OK;
       }
       show(plan);
-      if (!isConfirmed && !Terminal.confirms("Continue?", cluster::say)) {
+      if (!isConfirmed && !Terminal.confirms("Continue?", console::say)) {
         return ExitCode.NOT_DONE;
       }
       var _ = whenAvailable(start());
@@ -107,29 +111,30 @@ public final class ScaleOutCommand implements Callable<Integer> {
     }
     ScaleOutProgress end = watch();
     if (!end.failure().isEmpty()) {
-      cluster.say("not done: " + end.failure());
-      cluster.say(
+      console.say("not done: " + end.failure());
+      console.say(
           "No data was lost. The cluster has "
               + Humanize.count(end.shards(), "shard")
               + "; repeat the command to try again.");
       return ExitCode.NOT_DONE;
     }
-    cluster.say("done: the cluster has " + shape(after));
+    console.say("done: the cluster has " + shape(after));
     return ExitCode.OK;
   }
 
   /** Needs consent, since the request starts the scale-out again if it has just stopped. */
   private void changePauseMax() throws IOException, InterruptedException {
     if (!isConfirmed) {
-      cluster.say("The scale-out in progress keeps its --pause-max. To change that, add --yes.");
+      console.say("The scale-out in progress keeps its --pause-max. To change that, add --yes.");
     } else {
       var _ = whenAvailable(start());
-      cluster.say("A split may now pause writes for " + pauseMax + ".");
+      console.say("A split may now pause writes for " + pauseMax + ".");
     }
   }
 
   private Request start() {
     return cluster
+        .client()
         .request("POST", ScaleOutEndpoint.PATH)
         .with("shards", shards)
         .with("replicas", replicas)
@@ -146,9 +151,9 @@ public final class ScaleOutCommand implements Callable<Integer> {
   }
 
   private void show(ScaleOutPlan plan) {
-    cluster.say("nodes   " + plan.nodes());
-    cluster.say("before  " + shape(plan.before()));
-    cluster.say("after   " + shape(plan.after()));
+    console.say("nodes   " + plan.nodes());
+    console.say("before  " + shape(plan.before()));
+    console.say("after   " + shape(plan.after()));
     List<OfSplit> splits = plan.splits();
     if (splits.isEmpty()) {
       return;
@@ -164,16 +169,16 @@ public final class ScaleOutCommand implements Callable<Integer> {
               "about " + Humanize.duration(Duration.ofSeconds(split.pauseSeconds())),
               Humanize.bytes(split.diskBytes())));
     }
-    cluster.say("");
-    table.print(cluster.out());
-    cluster.say("");
+    console.say("");
+    table.print(console.out());
+    console.say("");
     showForecast(plan.forecast());
-    ScaleOutWarnings.ofRoom(plan).forEach(cluster::say);
+    ScaleOutWarnings.ofRoom(plan).forEach(console::say);
     if (pauseMax == null) {
-      ScaleOutWarnings.ofDefaultPause(plan).forEach(cluster::say);
+      ScaleOutWarnings.ofDefaultPause(plan).forEach(console::say);
     }
-    cluster.say("During a pause senders get 503 and retry. Queries and alerts continue.");
-    cluster.say("Shards can't be merged again.");
+    console.say("During a pause senders get 503 and retry. Queries and alerts continue.");
+    console.say("Shards can't be merged again.");
   }
 
   private void showForecast(List<OnNode> nodes) {
@@ -190,8 +195,8 @@ public final class ScaleOutCommand implements Callable<Integer> {
               least.equals(most) ? least : least + " to " + most,
               Humanize.bytes(Math.max(0, node.spareDiskBytes()))));
     }
-    table.print(cluster.out());
-    cluster.say("");
+    table.print(console.out());
+    console.say("");
   }
 
   private static String head(OnNode node, long bytes) {
@@ -204,7 +209,7 @@ public final class ScaleOutCommand implements Callable<Integer> {
     Deadline deadline = Deadline.after(UNAVAILABLE_MAX);
     String printed = "";
     while (true) {
-      HttpResponse<String> answer = request.send();
+      Answer answer = request.send();
       String text = answer.body().strip();
       switch (answer.statusCode()) {
         case 200 -> {
@@ -218,7 +223,7 @@ public final class ScaleOutCommand implements Callable<Integer> {
         }
       }
       if (!text.equals(printed)) {
-        cluster.say("waiting: " + text);
+        console.say("waiting: " + text);
         printed = text;
       }
       Pause.of(POLL_PAUSE);
@@ -226,7 +231,7 @@ public final class ScaleOutCommand implements Callable<Integer> {
   }
 
   private ScaleOutProgress watch() throws IOException, InterruptedException {
-    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+    try (Progress progress = Progress.of(console.command(), Progress.Unit.TIME, 0)) {
       String printed = "";
       while (true) {
         ScaleOutProgress state = state(progress);
@@ -247,7 +252,11 @@ public final class ScaleOutCommand implements Callable<Integer> {
     Deadline deadline = Deadline.after(UNAVAILABLE_MAX);
     while (true) {
       try {
-        return cluster.request("GET", ScaleOutEndpoint.PATH).read(ScaleOutProgress.class);
+        return cluster
+            .client()
+            .request("GET", ScaleOutEndpoint.PATH)
+            .send()
+            .read(ScaleOutProgress.class);
       } catch (IOException e) {
         if (deadline.isOver()) {
           progress.note(

@@ -1,7 +1,9 @@
 package io.rafttsdb.cli.cluster;
 
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterSettings;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.node.settings.SettingsReport;
@@ -45,6 +47,7 @@ import picocli.CommandLine.Parameters;
 public final class SettingsCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Option(names = "--json", description = "Print the node's JSON response.")
   private boolean json;
@@ -101,17 +104,18 @@ public final class SettingsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    PrintWriter out = cluster.out();
+    PrintWriter out = console.out();
     Map<String, String> changes = changes();
-    Map<String, String> before = changes.isEmpty() ? Map.of() : cluster.settings();
+    Map<String, String> before = changes.isEmpty() ? Map.of() : cluster.client().settings();
     String answer =
-        changes.isEmpty() ? cluster.request("GET", ClusterOptions.SETTINGS).text() : set(changes);
+        changes.isEmpty()
+            ? cluster.client().request("GET", ClusterClient.SETTINGS).send().text()
+            : set(changes);
     if (answer == null) {
       return ExitCode.NOT_DONE;
     }
     Map<String, String> settings = JsonRecords.read(answer, SettingsReport.class).settings();
-    SettingsTable.differences(changes.keySet(), before, settings)
-        .forEach(cluster.command().commandLine().getErr()::println);
+    SettingsTable.differences(changes.keySet(), before, settings).forEach(console.err()::println);
     ClusterSettings.warnings(changes, settings).forEach(this::say);
     if (json) {
       out.print(answer);
@@ -130,7 +134,7 @@ public final class SettingsCommand implements Callable<Integer> {
   private @Nullable String set(Map<String, String> changes)
       throws IOException, InterruptedException {
     if (isConfirmed) {
-      return ClusterSettings.changeConfirmed(cluster, changes);
+      return ClusterSettings.changeConfirmed(cluster.client(), changes);
     }
     // The node asks only if stored series have the label, but a typing error would stay too.
     if (changes.containsKey(Settings.TENANT_LABEL.name())
@@ -139,7 +143,7 @@ public final class SettingsCommand implements Callable<Integer> {
       return null;
     }
     return ClusterSettings.change(
-        cluster,
+        cluster.client(),
         changes,
         reasons -> {
           say(reasons);
@@ -149,7 +153,7 @@ public final class SettingsCommand implements Callable<Integer> {
 
   /** On standard error, so that the output of {@code --json} stays JSON. */
   private void say(String line) {
-    PrintWriter err = cluster.command().commandLine().getErr();
+    PrintWriter err = console.err();
     err.println(Terminal.escaped(line));
     err.flush();
   }

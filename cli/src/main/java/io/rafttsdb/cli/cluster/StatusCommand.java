@@ -2,7 +2,9 @@ package io.rafttsdb.cli.cluster;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.ProgramName;
@@ -75,6 +77,7 @@ public final class StatusCommand implements Callable<Integer> {
   private @Nullable String toStop;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   private final List<String> handshakes = new ArrayList<>();
   private final List<Leadership> leads = new ArrayList<>();
@@ -89,9 +92,9 @@ public final class StatusCommand implements Callable<Integer> {
     if (toStop != null) {
       return mayStop(toStop);
     }
-    PrintWriter out = cluster.out();
-    MembersReport report = cluster.members();
-    StatusReport own = cluster.status();
+    PrintWriter out = console.out();
+    MembersReport report = cluster.client().members();
+    StatusReport own = cluster.client().status();
     TextTable table = new TextTable(HEAD);
     boolean allServe = true;
     for (Line line : report.members()) {
@@ -175,7 +178,7 @@ public final class StatusCommand implements Callable<Integer> {
   private boolean printCopies(PrintWriter out, boolean isScaledOut) throws InterruptedException {
     PrintWriter err = command.commandLine().getErr();
     try {
-      PlacementOutput placement = new PlacementOutput(PlacementCommand.details(cluster));
+      PlacementOutput placement = new PlacementOutput(PlacementCommand.details(cluster.client()));
       if (isScaledOut) {
         printShards(placement, out);
       }
@@ -195,7 +198,7 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   private int mayStop(String name) throws IOException, InterruptedException {
-    List<PlacementDetails.OfNode> nodes = PlacementCommand.details(cluster).nodes();
+    List<PlacementDetails.OfNode> nodes = PlacementCommand.details(cluster.client()).nodes();
     List<PlacementDetails.OfNode> named =
         nodes.stream().filter(node -> name.equals(node.name())).toList();
     if (named.isEmpty()) {
@@ -206,7 +209,7 @@ public final class StatusCommand implements Callable<Integer> {
         findOldLeaders(nodes);
         if (!oldLeaders.contains(name)) {
           String why = oldLeaders.isEmpty() ? node.whyNeeded() : "first " + oldLeaderAdvice();
-          cluster.out().println(name + " must keep running: " + Terminal.escaped(why));
+          console.out().println(name + " must keep running: " + Terminal.escaped(why));
           return ExitCode.NOT_DONE;
         }
       }
@@ -216,7 +219,7 @@ public final class StatusCommand implements Callable<Integer> {
             ? whyNotStartable(name)
             : Optional.empty();
     String allowed = " may be stopped now" + (oldLeaders.isEmpty() ? "" : ": " + oldLeaderAdvice());
-    cluster.say(name + unfit.map(why -> " must keep running: " + why).orElse(allowed));
+    console.say(name + unfit.map(why -> " must keep running: " + why).orElse(allowed));
     return unfit.isPresent() ? ExitCode.NOT_DONE : ExitCode.OK;
   }
 
@@ -234,7 +237,9 @@ public final class StatusCommand implements Callable<Integer> {
 
   private StatusReport statusOf(String name) throws IOException, InterruptedException {
     return cluster
-        .request("GET", ClusterOptions.memberPath(name) + "/status")
+        .client()
+        .request("GET", ClusterClient.memberPath(name) + "/status")
+        .send()
         .read(StatusReport.class);
   }
 
@@ -258,7 +263,10 @@ public final class StatusCommand implements Callable<Integer> {
     String lag = MembersCommand.number(line.lag(), "");
     StatusReport status;
     try {
-      status = line.incarnation().equals(own.incarnation()) ? own : cluster.status(line.member());
+      status =
+          line.incarnation().equals(own.incarnation())
+              ? own
+              : cluster.client().status(line.member());
     } catch (IOException e) {
       Stream.concat(
               Stream.of(e.getSuppressed()).map(FailureText::of), Stream.of(CommandErrors.text(e)))

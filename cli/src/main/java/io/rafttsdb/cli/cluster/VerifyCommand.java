@@ -2,6 +2,7 @@ package io.rafttsdb.cli.cluster;
 
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterShard;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Progress;
@@ -72,12 +73,13 @@ public final class VerifyCommand implements Callable<Integer> {
   private @Nullable Duration timeout;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   private final InstantSource clock = InstantSource.system();
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    PrintWriter out = cluster.out();
+    PrintWriter out = console.out();
     List<ClusterShard> shards = shards();
     List<ShardCheck> checks = begin(shards);
     await(checks);
@@ -96,7 +98,7 @@ public final class VerifyCommand implements Callable<Integer> {
 
   private List<ShardCheck> begin(List<ClusterShard> shards)
       throws IOException, InterruptedException {
-    MembersReport report = cluster.members();
+    MembersReport report = cluster.client().members();
     List<ShardCheck> checks = new ArrayList<>();
     for (ClusterShard shard : shards) {
       Ulid name = new Ulid(clock.millis() << 16, System.nanoTime());
@@ -119,7 +121,7 @@ public final class VerifyCommand implements Callable<Integer> {
   /** Shard 0 has no series after its split, but still the rules and settings, on every member. */
   private List<ClusterShard> shards() throws IOException, InterruptedException {
     SortedMap<Integer, ClusterShard> shards = new TreeMap<>();
-    ClusterShard.all(cluster).forEach(shard -> shards.put(shard.number(), shard));
+    ClusterShard.all(cluster.client()).forEach(shard -> shards.put(shard.number(), shard));
     shards.put(0, new ClusterShard(0, 1, List.of()));
     return List.copyOf(shards.values());
   }
@@ -127,7 +129,7 @@ public final class VerifyCommand implements Callable<Integer> {
   private void await(List<ShardCheck> checks) throws InterruptedException {
     Deadline deadline = Deadline.after(timeout == null ? STANDSTILL_MAX : timeout);
     long workBefore = 0;
-    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+    try (Progress progress = Progress.of(console.command(), Progress.Unit.TIME, 0)) {
       while (!deadline.isOver()) {
         long waiting = 0;
         long read = 0;
@@ -199,8 +201,9 @@ public final class VerifyCommand implements Callable<Integer> {
     }
 
     private String ask(String method, String step) throws IOException, InterruptedException {
-      return cluster.askMember(
-          member, method, "/verify/" + step + "?shard=" + shard + "&name=" + name);
+      return cluster
+          .client()
+          .askMember(member, method, "/verify/" + step + "?shard=" + shard + "&name=" + name);
     }
 
     /** Starts the check. Returns true if the node leads the shard and so has appended the entry. */

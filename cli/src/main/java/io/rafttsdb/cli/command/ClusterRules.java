@@ -1,5 +1,7 @@
 package io.rafttsdb.cli.command;
 
+import static java.net.HttpURLConnection.HTTP_ACCEPTED;
+
 import io.rafttsdb.node.rules.file.RuleChange;
 import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.file.RuleGroup;
@@ -16,7 +18,7 @@ public final class ClusterRules {
 
   private ClusterRules() {}
 
-  public static SortedMap<String, List<RuleGroup>> present(ClusterOptions cluster)
+  public static SortedMap<String, List<RuleGroup>> present(ClusterClient cluster)
       throws IOException, InterruptedException {
     return RuleNamespaces.parse(cluster.get(PATH));
   }
@@ -26,7 +28,7 @@ public final class ClusterRules {
    * group that has moved keeps its alerts.
    */
   public static void change(
-      ClusterOptions cluster, List<RuleChange> changes, SortedMap<String, List<RuleGroup>> wanted)
+      ClusterClient cluster, List<RuleChange> changes, SortedMap<String, List<RuleGroup>> wanted)
       throws IOException, InterruptedException {
     List<String> namespaces = changes.stream().map(RuleChange::namespace).distinct().toList();
     for (String namespace : namespaces) {
@@ -35,17 +37,18 @@ public final class ClusterRules {
         cluster
             .request("PUT", path(namespace))
             .body(BodyPublishers.ofString(RuleFile.write(groups)))
-            .submit();
+            .send()
+            .require(HTTP_ACCEPTED);
       }
     }
     for (String namespace : namespaces) {
       if (!wanted.containsKey(namespace)) {
-        cluster.request("DELETE", path(namespace)).submit();
+        cluster.request("DELETE", path(namespace)).send().require(HTTP_ACCEPTED);
       }
     }
   }
 
   public static String path(String namespace) {
-    return PATH + "/" + ClusterOptions.escaped(namespace);
+    return PATH + "/" + ClusterClient.escaped(namespace);
   }
 }

@@ -1,14 +1,12 @@
 package io.rafttsdb.cli.command;
 
-import io.rafttsdb.cli.command.ClusterOptions.Rejected;
-import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.ClusterClient.Request;
 import io.rafttsdb.node.settings.Confirmation;
 import io.rafttsdb.node.settings.IdleFilters;
 import io.rafttsdb.node.settings.SettingsReport;
 import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
-import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,11 +19,11 @@ public final class ClusterSettings {
   private ClusterSettings() {}
 
   /** Empty if the user may not read them, as a tenant's own user may not. */
-  public static Optional<Map<String, String>> ifReadable(ClusterOptions cluster)
+  public static Optional<Map<String, String>> ifReadable(ClusterClient cluster)
       throws IOException, InterruptedException {
     try {
-      Request request = cluster.request("GET", ClusterOptions.SETTINGS).asTenant(null);
-      return Optional.of(request.read(SettingsReport.class).settings());
+      Request request = cluster.request("GET", ClusterClient.SETTINGS).asTenant(null);
+      return Optional.of(request.send().read(SettingsReport.class).settings());
     } catch (Rejected e) {
       if (e.isForbidden()) {
         return Optional.empty();
@@ -40,22 +38,22 @@ public final class ClusterSettings {
    * @param confirms gets the node's reasons for asking
    */
   public static @Nullable String change(
-      ClusterOptions cluster, Map<String, String> changes, Predicate<String> confirms)
+      ClusterClient cluster, Map<String, String> changes, Predicate<String> confirms)
       throws IOException, InterruptedException {
     boolean isGuarded = Confirmation.GUARDED.stream().anyMatch(changes::containsKey);
-    HttpResponse<String> answer =
+    Answer answer =
         request(cluster, changes).with(Confirmation.DEMAND, isGuarded ? true : null).send();
     Optional<String> reasons = Confirmation.askedBy(answer.statusCode(), answer.body());
     if (reasons.isEmpty()) {
-      return ClusterOptions.textOf(answer);
+      return answer.text();
     }
     return confirms.test(reasons.get()) ? changeConfirmed(cluster, changes) : null;
   }
 
   /** Returns the node's answer. */
-  public static String changeConfirmed(ClusterOptions cluster, Map<String, String> changes)
+  public static String changeConfirmed(ClusterClient cluster, Map<String, String> changes)
       throws IOException, InterruptedException {
-    return request(cluster, changes).with(Confirmation.PARAMETER, true).text();
+    return request(cluster, changes).with(Confirmation.PARAMETER, true).send().text();
   }
 
   /** What the user should know about the settings that these changes have led to. */
@@ -68,8 +66,8 @@ public final class ClusterSettings {
         : List.of();
   }
 
-  private static Request request(ClusterOptions cluster, Map<String, String> changes) {
-    Request request = cluster.request("POST", ClusterOptions.SETTINGS);
+  private static Request request(ClusterClient cluster, Map<String, String> changes) {
+    Request request = cluster.request("POST", ClusterClient.SETTINGS);
     changes.forEach(request::with);
     return request;
   }

@@ -6,7 +6,6 @@ import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.KeyValue;
 import java.io.IOException;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,7 +32,7 @@ public record ClusterShard(int number, int pieces, List<String> holders) {
     T ask(int shard) throws IOException, InterruptedException;
   }
 
-  public static List<ClusterShard> all(ClusterOptions cluster)
+  public static List<ClusterShard> all(ClusterClient cluster)
       throws IOException, InterruptedException {
     Optional<List<ClusterShard>> placed = placed(cluster);
     if (placed.isPresent()) {
@@ -49,16 +48,17 @@ public record ClusterShard(int number, int pieces, List<String> holders) {
   }
 
   /** Empty if the cluster has never scaled out. */
-  private static Optional<List<ClusterShard>> placed(ClusterOptions cluster)
+  private static Optional<List<ClusterShard>> placed(ClusterClient cluster)
       throws IOException, InterruptedException {
-    ClusterOptions.Request request = cluster.request("GET", PlacementEndpoint.PATH);
-    HttpResponse<String> answer = request.send();
+    ClusterClient.Request request = cluster.request("GET", PlacementEndpoint.PATH);
+    Answer answer = request.send();
     if (answer.statusCode() == 503) {
       throw notStarted();
     }
     PlacementRows table =
         JsonRecords.read(
-            answer.statusCode() == 200 ? answer.body() : request.text(), PlacementRows.class);
+            answer.statusCode() == 200 ? answer.body() : request.send().text(),
+            PlacementRows.class);
     return table.revision() == KeyValue.ABSENT
         ? Optional.empty()
         : Optional.of(table.shards().stream().map(ClusterShard::of).toList());
@@ -73,7 +73,7 @@ public record ClusterShard(int number, int pieces, List<String> holders) {
   }
 
   /** Asks about every shard, and starts again if one was split meanwhile. */
-  public static <T> Map<ClusterShard, T> askAll(ClusterOptions cluster, Question<T> question)
+  public static <T> Map<ClusterShard, T> askAll(ClusterClient cluster, Question<T> question)
       throws IOException, InterruptedException {
     for (int tries = 1; ; tries++) {
       List<ClusterShard> shards = all(cluster);

@@ -10,6 +10,7 @@ import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.ConnectException;
+import java.nio.file.FileSystemException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertPathValidatorException.BasicReason;
@@ -186,7 +187,7 @@ public final class CommandErrors
       command.getOut().flush();
       return ExitCode.NOT_DONE;
     }
-    command.getOut().println(cluster.failure(failure));
+    command.getOut().println(notDone(failure, cluster.client()));
     command.getOut().flush();
     String hint =
         ClusterOptions.secretHint(failure.getMessage() + "")
@@ -197,11 +198,22 @@ public final class CommandErrors
     return ExitCode.NOT_DONE;
   }
 
+  /** The line that tells the user why a command that talks to a cluster has failed. */
+  public static String notDone(Exception e, ClusterClient cluster) {
+    return Terminal.escaped(
+        "not done: "
+            + switch (e) {
+              case FileSystemException file -> text(file);
+              case IOException other -> cluster.url() + " " + text(other);
+              default -> cluster.url() + " says " + e.getMessage();
+            });
+  }
+
   /** Advice for stderr, kept apart from the output that scripts parse; empty if there is none. */
   private static String hint(Exception failure, CommandLine command, ClusterOptions cluster) {
     if (failure instanceof ConnectException) {
       return "Expected a running node at "
-          + cluster.url()
+          + cluster.client().url()
           + ": start one ("
           + ProgramName.calledAs()
           + " server), or name another with --url or RAFT_TSDB_URL";
@@ -209,7 +221,7 @@ public final class CommandErrors
     if (failure instanceof SSLException tls && certificateProblem(tls).isPresent()) {
       return "The file admin.env from init sets RAFT_TSDB_AUTHORITIES to the cluster's CA.";
     }
-    if (failure instanceof SSLException && "https".equals(cluster.url().getScheme())) {
+    if (failure instanceof SSLException && "https".equals(cluster.client().url().getScheme())) {
       return "The TLS connection failed. Use an http:// URL if the node has no TLS. If it"
           + " has a private CA, set --authorities or RAFT_TSDB_AUTHORITIES";
     }

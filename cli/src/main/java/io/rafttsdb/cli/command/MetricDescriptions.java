@@ -4,7 +4,6 @@ import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
 import io.rafttsdb.promql.ast.Quoting;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
 import java.util.List;
 
 /** Sends the types, units and help texts of a text's metrics, once its samples are stored. */
@@ -15,12 +14,12 @@ public final class MetricDescriptions {
 
   private MetricDescriptions() {}
 
-  public static void send(List<Family> families, ClusterOptions cluster)
+  public static void send(List<Family> families, ClusterClient cluster)
       throws IOException, InterruptedException {
     if (families.isEmpty()) {
       return;
     }
-    HttpResponse<String> answer =
+    Answer answer =
         cluster
             .request("POST", PATH)
             .contentType("application/openmetrics-text")

@@ -1,6 +1,7 @@
 package io.rafttsdb.cli.command;
 
-import static io.rafttsdb.cli.command.ClusterOptions.escaped;
+import static io.rafttsdb.cli.command.ClusterClient.escaped;
+import static java.net.HttpURLConnection.HTTP_ACCEPTED;
 
 import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.file.RuleGroup;
@@ -74,19 +75,20 @@ public record SourceRecord(String source, String place, Set<String> groups) {
   }
 
   /** Writes only its own group, since other sources may write theirs at the same time. */
-  public void replace(SourceRecord stored, ClusterOptions cluster)
+  public void replace(SourceRecord stored, ClusterClient cluster)
       throws IOException, InterruptedException {
     if (equals(stored)) {
       return;
     }
     String path = ClusterRules.path(NAMESPACE);
     if (groups.isEmpty()) {
-      cluster.request("DELETE", path + "/" + escaped(source)).submit();
+      cluster.request("DELETE", path + "/" + escaped(source)).send().require(HTTP_ACCEPTED);
     } else {
       cluster
           .request("POST", path)
           .body(BodyPublishers.ofString(RuleFile.writeGroup(asGroup())))
-          .submit();
+          .send()
+          .require(HTTP_ACCEPTED);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.rafttsdb.cli.diagnosis;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
@@ -38,6 +39,7 @@ public final class OverviewCommand implements Callable<Integer> {
   private boolean isJson;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   record Head(long minTime) {}
 
@@ -52,8 +54,8 @@ public final class OverviewCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     Overview overview =
         Shown.report(
-            cluster,
-            cluster.request("GET", DiagnosisEndpoints.OVERVIEW),
+            console,
+            cluster.client().request("GET", DiagnosisEndpoints.OVERVIEW),
             Overview.class,
             isJson,
             this::print);
@@ -67,11 +69,11 @@ public final class OverviewCommand implements Callable<Integer> {
 
   private void print(Overview overview) {
     if (overview.problems().isEmpty()) {
-      cluster.say("No problems found.");
+      console.say("No problems found.");
     }
     for (Overview.Problem each : overview.problems()) {
-      cluster.say((each.critical() ? "critical: " : "warning: ") + Shown.oneLine(each.text()));
-      cluster.say("  " + each.advice());
+      console.say((each.critical() ? "critical: " : "warning: ") + Shown.oneLine(each.text()));
+      console.say("  " + each.advice());
     }
     TextTable graphs = new TextTable(List.of("LAST HOUR", "OF", "NOW", "LEAST", "MOST"));
     for (Overview.Graph graph : overview.graphs()) {
@@ -89,13 +91,13 @@ public final class OverviewCommand implements Callable<Integer> {
             }
           });
     }
-    cluster.say("");
-    graphs.print(cluster.out());
-    cluster.say("");
+    console.say("");
+    graphs.print(console.out());
+    console.say("");
     overview
         .disks()
         .forEach((node, disk) ->
-            cluster.say(
+            console.say(
                 "Disk of "
                     + node
                     + ": "
@@ -109,12 +111,12 @@ public final class OverviewCommand implements Callable<Integer> {
                             + (disk.daysLeft() < 2
                                 ? Shown.time(disk.daysLeft() * Duration.ofDays(1).toSeconds())
                                 : Humanize.count(Math.round(disk.daysLeft()), "day")))));
-    overview.facts().forEach((title, fact) -> cluster.say(title + ": " + fact));
-    cluster.say("");
+    overview.facts().forEach((title, fact) -> console.say(title + ": " + fact));
+    console.say("");
     overview.events().stream()
         .limit(EVENTS_MAX)
         .forEach(event ->
-            cluster.say(Instant.ofEpochSecond(event.timeMs() / 1000) + "  " + event.text()));
+            console.say(Instant.ofEpochSecond(event.timeMs() / 1000) + "  " + event.text()));
   }
 
   private static String amount(Overview.Graph graph, double value) {
@@ -126,13 +128,15 @@ public final class OverviewCommand implements Callable<Integer> {
   }
 
   private void printLargest() throws InterruptedException {
-    cluster.say("");
+    console.say("");
     try {
       Largest largest =
           cluster
+              .client()
               .request("GET", "/api/v1/status/tsdb")
               .with("limit", 3)
               .within(Duration.ofSeconds(10))
+              .send()
               .data(Largest.class);
       List<Counted> metrics = new ArrayList<>();
       for (Counted each : largest.seriesCountByMetricName) {
@@ -143,10 +147,10 @@ public final class OverviewCommand implements Callable<Integer> {
           metrics.add(new Counted(each.name + ", without recent samples", each.value));
         }
       }
-      cluster.say("Metrics with the most series in the Head: " + listed(metrics));
-      cluster.say("Labels with the most values: " + listed(largest.labelValueCountByLabelName));
+      console.say("Metrics with the most series in the Head: " + listed(metrics));
+      console.say("Labels with the most values: " + listed(largest.labelValueCountByLabelName));
     } catch (IOException e) {
-      cluster.say("The largest metrics are unknown: the node " + CommandErrors.text(e));
+      console.say("The largest metrics are unknown: the node " + CommandErrors.text(e));
     }
   }
 
@@ -154,6 +158,7 @@ public final class OverviewCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     var request =
         cluster
+            .client()
             .request("GET", "/api/v1/labels")
             .with(
                 "match[]",
@@ -164,7 +169,7 @@ public final class OverviewCommand implements Callable<Integer> {
     if (sinceMs.isPresent()) {
       request = request.with("start", sinceMs.getAsLong() / 1000);
     }
-    return request.data(String[].class).length > 0;
+    return request.send().data(String[].class).length > 0;
   }
 
   private static String listed(List<Counted> all) {

@@ -1,6 +1,8 @@
 package io.rafttsdb.cli.diagnosis;
 
+import io.rafttsdb.cli.command.ClusterChange;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.TextTable;
@@ -40,17 +42,20 @@ public final class QueriesCommand implements Callable<Integer>, ClusterOptions.A
   private boolean isJson;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (canceled != null) {
       cluster.refuseTenant("--cancel");
-      return cluster.request("POST", DiagnosisEndpoints.CANCEL).with("id", canceled).change();
+      return ClusterChange.await(
+          cluster.client().request("POST", DiagnosisEndpoints.CANCEL).with("id", canceled),
+          console);
     }
     var _ =
         Shown.report(
-            cluster,
-            cluster.request("GET", DiagnosisEndpoints.QUERIES),
+            console,
+            cluster.client().request("GET", DiagnosisEndpoints.QUERIES),
             QueryReport.class,
             isJson,
             this::print);
@@ -58,7 +63,7 @@ public final class QueriesCommand implements Callable<Integer>, ClusterOptions.A
   }
 
   private void print(QueryReport report) {
-    cluster.say(report.running().isEmpty() ? "No query is running." : "Running:");
+    console.say(report.running().isEmpty() ? "No query is running." : "Running:");
     if (!report.running().isEmpty()) {
       TextTable running =
           new TextTable(List.of("ID", "TIME", "MEMORY", "FROM", "DASHBOARD", "PANEL", "QUERY"));
@@ -71,10 +76,10 @@ public final class QueriesCommand implements Callable<Integer>, ClusterOptions.A
                       each.id(),
                       Shown.time(each.seconds()),
                       Humanize.bytes(each.memoryBytes()))));
-      running.print(cluster.out());
+      running.print(console.out());
     }
-    cluster.say("");
-    cluster.say("Costliest of the last three hours, with the most that one run took:");
+    console.say("");
+    console.say("Costliest of the last three hours, with the most that one run took:");
     TextTable costs =
         new TextTable(
             List.of(
@@ -100,8 +105,8 @@ public final class QueriesCommand implements Callable<Integer>, ClusterOptions.A
                     Shown.time(each.secondsMax()),
                     Humanize.count(each.samplesMax()),
                     Humanize.bytes(each.memoryBytesMax()))));
-    costs.print(cluster.out());
-    Shown.silentNodes(report.silentNodes(), cluster);
+    costs.print(console.out());
+    Shown.silentNodes(report.silentNodes(), console);
   }
 
   private static List<String> row(QueryReport.Asked asked, String... first) {

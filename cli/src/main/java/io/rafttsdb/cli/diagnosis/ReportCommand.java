@@ -3,7 +3,9 @@ package io.rafttsdb.cli.diagnosis;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Progress;
@@ -73,6 +75,7 @@ public final class ReportCommand implements Callable<Integer> {
   private @Nullable Path to;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   private final InstantSource clock = InstantSource.system();
 
@@ -81,7 +84,7 @@ public final class ReportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    StatusReport status = cluster.status();
+    StatusReport status = cluster.client().status();
     Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
     Path file =
         requireNonNullElse(
@@ -91,13 +94,13 @@ public final class ReportCommand implements Callable<Integer> {
     StringBuilder contents = new StringBuilder(CONTENTS);
     try (ZipOutputStream zip =
             new ZipOutputStream(Files.newOutputStream(file, StandardOpenOption.CREATE_NEW));
-        Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+        Progress progress = Progress.of(console.command(), Progress.Unit.TIME, 0)) {
       for (String node : nodes) {
         progress.step(node);
         collect(node, node.equals(status.node()), zip);
       }
       for (var each : OF_CLUSTER.entrySet()) {
-        fetch(each.getKey(), List.of(cluster.request("GET", each.getValue())), zip);
+        fetch(each.getKey(), List.of(cluster.client().request("GET", each.getValue())), zip);
       }
       missing.forEach((why, files) ->
           contents
@@ -108,8 +111,8 @@ public final class ReportCommand implements Callable<Integer> {
               .append('\n'));
       add(zip, "README.txt", "Made at " + now + " through " + status.node() + ".\n" + contents);
     }
-    contents.toString().lines().forEach(cluster::say);
-    cluster.say("wrote " + file);
+    contents.toString().lines().forEach(console::say);
+    console.say("wrote " + file);
     return ExitCode.OK;
   }
 
@@ -117,26 +120,29 @@ public final class ReportCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     for (Map.Entry<String, String> file : new TreeMap<>(BugReportEndpoints.FILES).entrySet()) {
       String name = node.replaceAll("[^\\w-]", "_") + "/" + file.getKey();
-      ClusterOptions.Request relayed =
+      ClusterClient.Request relayed =
           cluster
+              .client()
               .request("GET", BugReportEndpoints.PATH)
               .with("node", node)
               .with("file", file.getKey());
       // The node that is asked may have no cluster, and then answers only for itself.
       fetch(
           name,
-          isAsked ? List.of(relayed, cluster.request("GET", file.getValue())) : List.of(relayed),
+          isAsked
+              ? List.of(relayed, cluster.client().request("GET", file.getValue()))
+              : List.of(relayed),
           zip);
     }
   }
 
-  private void fetch(String name, List<ClusterOptions.Request> ways, ZipOutputStream zip)
+  private void fetch(String name, List<ClusterClient.Request> ways, ZipOutputStream zip)
       throws IOException, InterruptedException {
     String why = "";
-    for (ClusterOptions.Request way : ways) {
+    for (ClusterClient.Request way : ways) {
       String text;
       try {
-        text = way.within(Duration.ofSeconds(20)).text();
+        text = way.within(Duration.ofSeconds(20)).send().text();
       } catch (IOException e) {
         why = CommandErrors.text(e);
         continue;

@@ -1,6 +1,7 @@
 package io.rafttsdb.cli.diagnosis;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.TextTable;
@@ -33,13 +34,14 @@ public final class SendersCommand implements Callable<Integer>, ClusterOptions.A
   private boolean isJson;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     var _ =
         Shown.report(
-            cluster,
-            cluster.request("GET", DiagnosisEndpoints.SENDERS).with("search", search),
+            console,
+            cluster.client().request("GET", DiagnosisEndpoints.SENDERS).with("search", search),
             SenderReport.class,
             isJson,
             this::print);
@@ -48,8 +50,8 @@ public final class SendersCommand implements Callable<Integer>, ClusterOptions.A
 
   private void print(SenderReport report) {
     if (report.senders().isEmpty()) {
-      cluster.say("No such sender has written in the last day.");
-      Shown.silentNodes(report.silentNodes(), cluster);
+      console.say("No such sender has written in the last day.");
+      Shown.silentNodes(report.silentNodes(), console);
       return;
     }
     TextTable table =
@@ -83,15 +85,15 @@ public final class SendersCommand implements Callable<Integer>, ClusterOptions.A
                       .map(SenderReport.Refused::reason)
                       .collect(Collectors.joining(", ")))));
     }
-    table.print(cluster.out());
+    table.print(console.out());
     if (report.omitted() > 0) {
-      cluster.say(
+      console.say(
           "and up to " + Humanize.count(report.omitted()) + " more; find one with --search");
     }
     for (SenderReport.Sender sender : report.senders()) {
       for (SenderReport.Refused each : sender.refusals()) {
-        cluster.say("");
-        cluster.say(
+        console.say("");
+        console.say(
             sender.caller()
                 + ": "
                 + each.reason()
@@ -100,22 +102,22 @@ public final class SendersCommand implements Callable<Integer>, ClusterOptions.A
                 + ", last "
                 + Shown.time(each.agoMs() / 1e3)
                 + " ago");
-        cluster.say("  " + Shown.oneLine(each.example()));
-        cluster.say("  " + each.remedy());
+        console.say("  " + Shown.oneLine(each.example()));
+        console.say("  " + each.remedy());
       }
       for (SenderReport.Warning each : sender.warnings()) {
-        cluster.say("");
-        cluster.say(
+        console.say("");
+        console.say(
             sender.caller()
                 + ": "
                 + each.reason()
                 + ", last "
                 + Shown.time(each.agoMs() / 1e3)
                 + " ago");
-        cluster.say("  " + each.text());
-        cluster.say("  " + each.remedy());
+        console.say("  " + each.text());
+        console.say("  " + each.remedy());
       }
     }
-    Shown.silentNodes(report.silentNodes(), cluster);
+    Shown.silentNodes(report.silentNodes(), console);
   }
 }

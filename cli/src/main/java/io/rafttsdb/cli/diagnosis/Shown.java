@@ -1,10 +1,11 @@
 package io.rafttsdb.cli.diagnosis;
 
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.Answer;
+import io.rafttsdb.cli.command.ClusterClient;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -28,27 +29,27 @@ final class Shown {
     return text.replaceAll("\\s*\\R\\s*", " ");
   }
 
-  static void silentNodes(List<String> names, ClusterOptions cluster) {
+  static void silentNodes(List<String> names, CommandConsole console) {
     if (!names.isEmpty()) {
-      cluster.say("warning: this lacks the nodes that did not answer: " + String.join(", ", names));
+      console.say("warning: this lacks the nodes that did not answer: " + String.join(", ", names));
     }
   }
 
   /** Fetches a report, and prints it as it came or for people. */
   static <T> T report(
-      ClusterOptions cluster,
-      ClusterOptions.Request request,
+      CommandConsole console,
+      ClusterClient.Request request,
       Class<T> type,
       boolean isJson,
       Consumer<T> print)
       throws IOException, InterruptedException {
-    HttpResponse<String> answer = request.send();
+    Answer answer = request.send();
     if (answer.statusCode() != 200) {
-      throw new IOException("says: " + ClusterOptions.readable(answer.statusCode(), answer.body()));
+      throw new IOException("says: " + answer.readable());
     }
     T report = JsonRecords.read(answer.body(), type);
     if (isJson) {
-      cluster.out().println(answer.body());
+      console.out().println(answer.body());
     } else {
       print.accept(report);
     }

@@ -1,8 +1,10 @@
 package io.rafttsdb.cli.diagnosis;
 
+import io.rafttsdb.cli.command.Answer;
 import io.rafttsdb.cli.command.BlockCleaning;
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterRules;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Terminal;
@@ -13,14 +15,13 @@ import io.rafttsdb.node.rules.state.RuleNamespaces;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.storage.api.TenantLimit;
 import java.io.IOException;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.stream.Stream;
 
 /** Carries out {@code tenants NAME --remove}. Each step finds out anew what is left to do. */
-record TenantRemover(ClusterOptions cluster, String tenant) {
+record TenantRemover(ClusterClient cluster, CommandConsole console, String tenant) {
 
   /** A deleted rule group may wait five minutes before it ends its series. */
   private static final Duration RETRY_LIMIT = Duration.ofMinutes(6);
@@ -28,25 +29,25 @@ record TenantRemover(ClusterOptions cluster, String tenant) {
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
   int remove(boolean isConfirmed) throws IOException, InterruptedException {
-    HttpResponse<String> check = removal().with("dry_run", true).send();
+    Answer check = removal().with("dry_run", true).send();
     if (check.statusCode() != 204) {
-      cluster.say("not done: " + ClusterOptions.problem(check.statusCode(), check.body()));
+      console.say("not done: " + check.problem());
       return ExitCode.NOT_DONE;
     }
     SortedMap<String, List<RuleGroup>> rules = rules();
     boolean isKnown = preview(rules);
     if (!isConfirmed
-        && !Terminal.confirms("Only a backup can bring them back. Remove?", cluster::say)) {
+        && !Terminal.confirms("Only a backup can bring them back. Remove?", console::say)) {
       return ExitCode.NOT_DONE;
     }
     for (String namespace : rules.keySet()) {
       retry(cluster.request("DELETE", ClusterRules.path(namespace)).asTenant(tenant), 202, 404);
-      cluster.say("Deleted the rules of namespace " + namespace + ".");
+      console.say("Deleted the rules of namespace " + namespace + ".");
     }
     retry(removal(), 204);
-    cluster.say("Deleted the samples, exemplars and metadata. Rewriting the blocks that had them.");
-    BlockCleaning.await(cluster);
-    cluster.say(
+    console.say("Deleted the samples, exemplars and metadata. Rewriting the blocks that had them.");
+    BlockCleaning.await(cluster, console);
+    console.say(
         isKnown
             ? "Removed tenant " + tenant + ". A sender that still names it will bring it back."
             : "warning: tenant "
@@ -60,13 +61,13 @@ record TenantRemover(ClusterOptions cluster, String tenant) {
               || (name.equals(TenantLimit.SERIES.overrides().name())
                   && ("," + value).contains("," + tenant + "="))
               || value.contains('"' + tenant + '"')) {
-            cluster.say("The setting " + name + " still names it.");
+            console.say("The setting " + name + " still names it.");
           }
         });
     return ExitCode.OK;
   }
 
-  private ClusterOptions.Request removal() {
+  private ClusterClient.Request removal() {
     return cluster
         .request("POST", TenantRemoval.PATH)
         .with("tenant", tenant)
@@ -74,7 +75,8 @@ record TenantRemover(ClusterOptions cluster, String tenant) {
   }
 
   private SortedMap<String, List<RuleGroup>> rules() throws IOException, InterruptedException {
-    return RuleNamespaces.parse(cluster.request("GET", ClusterRules.PATH).asTenant(tenant).text());
+    return RuleNamespaces.parse(
+        cluster.request("GET", ClusterRules.PATH).asTenant(tenant).send().text());
   }
 
   record Names(List<String> data) {}
@@ -86,9 +88,10 @@ record TenantRemover(ClusterOptions cluster, String tenant) {
         cluster
             .request("GET", "/api/v1/label/__name__/values")
             .asTenant(tenant)
+            .send()
             .read(Names.class)
             .data;
-    cluster.say(
+    console.say(
         "Tenant "
             + tenant
             + " has "
@@ -100,21 +103,21 @@ record TenantRemover(ClusterOptions cluster, String tenant) {
   }
 
   /** Repeats a request while the cluster answers 503, and says why it waits. */
-  private void retry(ClusterOptions.Request request, Integer... done)
+  private void retry(ClusterClient.Request request, Integer... done)
       throws IOException, InterruptedException {
     Deadline deadline = Deadline.after(RETRY_LIMIT);
     String said = "";
     while (true) {
-      HttpResponse<String> answer = request.send();
+      Answer answer = request.send();
       if (List.of(done).contains(answer.statusCode())) {
         return;
       }
-      String problem = ClusterOptions.problem(answer.statusCode(), answer.body());
+      String problem = answer.problem();
       if (answer.statusCode() != 503 || deadline.isOver()) {
         throw new IOException("says: " + problem + ". To finish the removal, run this again");
       }
       if (!problem.equals(said)) {
-        cluster.say("waiting: " + problem);
+        console.say("waiting: " + problem);
         said = problem;
       }
       Pause.of(RETRY_PAUSE);

@@ -1,6 +1,7 @@
 package io.rafttsdb.cli.diagnosis;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.TextTable;
@@ -51,6 +52,7 @@ public final class TenantsCommand implements Callable<Integer>, ClusterOptions.A
   private boolean isConfirmed;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -63,15 +65,15 @@ public final class TenantsCommand implements Callable<Integer>, ClusterOptions.A
         throw cluster.usage("--remove has no answer for --json; leave out one of them");
       }
       cluster.refuseTenant("--remove");
-      return new TenantRemover(cluster, name).remove(isConfirmed);
+      return new TenantRemover(cluster.client(), console, name).remove(isConfirmed);
     }
     if (isConfirmed) {
       throw cluster.usage("--yes needs --remove");
     }
     var _ =
         Shown.report(
-            cluster,
-            cluster.request("GET", DiagnosisEndpoints.TENANTS).with("tenant", name),
+            console,
+            cluster.client().request("GET", DiagnosisEndpoints.TENANTS).with("tenant", name),
             TenantReport.class,
             isJson,
             this::print);
@@ -80,10 +82,10 @@ public final class TenantsCommand implements Callable<Integer>, ClusterOptions.A
 
   private void print(TenantReport report) {
     if (name != null && report.tenants().stream().anyMatch(each -> !each.name().equals(name))) {
-      cluster.say("warning: this user sees only its own tenant, not " + name);
+      console.say("warning: this user sees only its own tenant, not " + name);
     }
     if (report.tenants().isEmpty()) {
-      cluster.say(
+      console.say(
           report.label().isEmpty()
               ? "This cluster has no tenants. The setting tenant_label turns them on; see docs/tenants.md."
               : "No tenant has active series or has sent a request yet. Series in blocks are not counted.");
@@ -101,15 +103,15 @@ public final class TenantsCommand implements Callable<Integer>, ClusterOptions.A
                   "FAILED",
                   "QUERY TIME"));
       report.tenants().forEach(each -> table.add(row(each)));
-      table.print(cluster.out());
+      table.print(console.out());
       if (report.omitted() > 0) {
-        cluster.say("and " + Humanize.count(report.omitted()) + " more; ask for one by its name");
+        console.say("and " + Humanize.count(report.omitted()) + " more; ask for one by its name");
       }
-      cluster.say(
+      console.say(
           "Counts the series in the Head, and the requests made as each tenant, from each node's start. `senders` has all refusals.");
       printMetrics(report.tenants().getFirst().largestMetrics());
     }
-    Shown.silentNodes(report.silentNodes(), cluster);
+    Shown.silentNodes(report.silentNodes(), console);
   }
 
   private static List<String> row(TenantReport.Tenant tenant) {
@@ -130,8 +132,8 @@ public final class TenantsCommand implements Callable<Integer>, ClusterOptions.A
     if (!largest.isEmpty()) {
       TextTable table = new TextTable(List.of("LARGEST METRICS", "SERIES"));
       largest.forEach(each -> table.add(List.of(each.name(), Long.toString(each.series()))));
-      cluster.say("");
-      table.print(cluster.out());
+      console.say("");
+      table.print(console.out());
     }
   }
 }

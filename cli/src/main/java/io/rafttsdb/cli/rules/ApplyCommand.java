@@ -3,14 +3,15 @@ package io.rafttsdb.cli.rules;
 import static java.util.stream.Collectors.joining;
 
 import io.rafttsdb.cli.command.ClusterOptions;
-import io.rafttsdb.cli.command.ClusterOptions.Refused;
-import io.rafttsdb.cli.command.ClusterOptions.Rejected;
-import io.rafttsdb.cli.command.ClusterOptions.TooLarge;
 import io.rafttsdb.cli.command.ClusterRules;
 import io.rafttsdb.cli.command.ClusterSettings;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.Refused;
+import io.rafttsdb.cli.command.Rejected;
 import io.rafttsdb.cli.command.SourceRecord;
+import io.rafttsdb.cli.command.TooLarge;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.rules.file.RuleChange;
 import io.rafttsdb.node.rules.file.RuleFiles;
@@ -95,6 +96,7 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
   @Mixin private ObjectOwner owner;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException, ConfigError {
@@ -104,7 +106,7 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
       cluster.refuseTenant("a file with settings");
     }
     for (Path file : files.skipped()) {
-      cluster.say(
+      console.say(
           "note: skipped " + file + ": apply reads .yml and .yaml files, but no kustomization");
     }
     long startNanos = System.nanoTime();
@@ -118,9 +120,9 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
         if (wait == null || Duration.ofNanos(System.nanoTime() - startNanos).compareTo(wait) >= 0) {
           throw e;
         }
-        String line = "waiting: " + cluster.url() + " " + CommandErrors.text(e);
+        String line = "waiting: " + cluster.client().url() + " " + CommandErrors.text(e);
         if (!line.equals(said)) {
-          cluster.say(line);
+          console.say(line);
           said = line;
         }
         Pause.of(RETRY_PAUSE);
@@ -149,13 +151,14 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
     // The rules come first: reading them makes the node catch up, so its settings are current too.
     SortedMap<String, List<RuleGroup>> groups = RuleFiles.groups(files.rules());
     String path = name.equals(DEFAULT_SOURCE) ? place.toAbsolutePath().normalize().toString() : "";
-    RulePlan plan = RulePlan.of(name, path, adopts, groups, ClusterRules.present(cluster));
+    RulePlan plan = RulePlan.of(name, path, adopts, groups, ClusterRules.present(cluster.client()));
     boolean isElsewhere = source == null && !path.equals(plan.before().place());
     if (groups.isEmpty() && isElsewhere) {
       plan = plan.idle(); // these settings are kept apart from the rules
     }
     DeclaredSettings declared = files.settings();
-    Map<String, String> present = declared.values().isEmpty() ? Map.of() : cluster.settings();
+    Map<String, String> present =
+        declared.values().isEmpty() ? Map.of() : cluster.client().settings();
     SortedMap<String, String> settings = declared.differingFrom(present);
     owner.check(cluster, files.rules(), declared.values());
     List<RuleChange> changes = plan.changes();
@@ -171,23 +174,23 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
               + ", and cannot be changed after the cluster is created");
     }
 
-    plan.notes().forEach(note -> cluster.say("note: " + note));
+    plan.notes().forEach(note -> console.say("note: " + note));
     sayOperatorsCopies(plan, groups);
     if (isDiff) {
       print(settings, present);
       print(changes);
-      plan.claims().forEach(cluster::say);
-      obstacles.forEach(each -> cluster.say("apply would refuse: " + each));
+      plan.claims().forEach(console::say);
+      obstacles.forEach(each -> console.say("apply would refuse: " + each));
       // A node tells what a change would delete only when it is asked to make it.
       Map<String, String> open = declared.unconfirmed(settings);
       if (!open.isEmpty()) {
-        cluster.say(
+        console.say(
             "apply may need a confirmation, as it does if samples would be deleted: "
                 + confirmation(open));
       }
     } else if (!obstacles.isEmpty()) {
-      obstacles.forEach(cluster::say);
-      cluster.say("not done: nothing was changed");
+      obstacles.forEach(console::say);
+      console.say("not done: nothing was changed");
       return ExitCode.NOT_DONE;
     } else {
       // A node takes all settings or none, so nothing has changed if it refuses one.
@@ -197,10 +200,10 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
       print(settings, present);
       change(plan, changes, rulesMax);
       print(changes);
-      plan.claims().forEach(cluster::say);
+      plan.claims().forEach(console::say);
     }
     if (settings.isEmpty() && changes.isEmpty() && plan.claims().isEmpty() && obstacles.isEmpty()) {
-      cluster.say("no difference: the cluster is as the files say");
+      console.say("no difference: the cluster is as the files say");
       return ExitCode.OK;
     }
     return isDiff ? ExitCode.DRIFT : ExitCode.OK;
@@ -242,11 +245,12 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
   /** Each tenant has its own records, so a source that moves to one leaves its groups behind. */
   private void sayOperatorsCopies(RulePlan plan, SortedMap<String, List<RuleGroup>> groups)
       throws IOException, InterruptedException {
-    if (cluster.tenant().isEmpty() || ClusterSettings.ifReadable(cluster).isEmpty()) {
+    if (cluster.tenant().isEmpty() || ClusterSettings.ifReadable(cluster.client()).isEmpty()) {
       return;
     }
     SortedMap<String, List<RuleGroup>> operators =
-        RuleNamespaces.parse(cluster.request("GET", ClusterRules.PATH).asTenant(null).text());
+        RuleNamespaces.parse(
+            cluster.client().request("GET", ClusterRules.PATH).asTenant(null).send().text());
     if (operators.equals(plan.present())) {
       return; // a proxy may name the tenant in every request
     }
@@ -256,7 +260,7 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
             && named.stream()
                 .anyMatch(
                     each -> made.groups().contains(SourceRecord.key(namespace, each.name())))) {
-          cluster.say(
+          console.say(
               "note: the operator's copy of the namespace "
                   + namespace
                   + " keeps running. To remove it, apply the source "
@@ -273,7 +277,7 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
     if (tenant == null) {
       return Long.MAX_VALUE;
     }
-    Map<String, String> settings = ClusterSettings.ifReadable(cluster).orElse(Map.of());
+    Map<String, String> settings = ClusterSettings.ifReadable(cluster.client()).orElse(Map.of());
     String common = settings.getOrDefault(TenantLimit.RULES.setting(), "none");
     String max = settings.getOrDefault(TenantLimit.RULES.settingOf(tenant), common);
     return max.equals("none") ? Long.MAX_VALUE : Long.parseLong(max);
@@ -316,20 +320,20 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
     Map<String, String> open = declared.unconfirmed(settings);
     String answer =
         ClusterSettings.change(
-            cluster,
+            cluster.client(),
             settings,
             reasons -> {
-              reasons.lines().forEach(cluster::say);
+              reasons.lines().forEach(console::say);
               return open.isEmpty();
             });
     if (answer == null) {
-      cluster.say(
+      console.say(
           "not done: nothing was changed. To go on, put this beside the settings: "
               + confirmation(open));
       return false;
     }
     ClusterSettings.warnings(settings, JsonRecords.read(answer, SettingsReport.class).settings())
-        .forEach(cluster::say);
+        .forEach(console::say);
     return true;
   }
 
@@ -341,20 +345,22 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
 
   private void change(RulePlan plan, List<RuleChange> changes, long rulesMax)
       throws IOException, InterruptedException {
-    plan.meanwhile().replace(plan.before(), cluster);
+    plan.meanwhile().replace(plan.before(), cluster.client());
     // A tenant near its limit needs the room first.
     boolean isTight = plan.peakCount() > rulesMax;
     List<RuleChange> first =
         changes.stream().filter(each -> isTight && plan.growthOf(each.namespace()) < 0).toList();
-    ClusterRules.change(cluster, first, plan.wanted());
+    ClusterRules.change(cluster.client(), first, plan.wanted());
     ClusterRules.change(
-        cluster, changes.stream().filter(each -> !first.contains(each)).toList(), plan.wanted());
-    plan.after().replace(plan.meanwhile(), cluster);
+        cluster.client(),
+        changes.stream().filter(each -> !first.contains(each)).toList(),
+        plan.wanted());
+    plan.after().replace(plan.meanwhile(), cluster.client());
   }
 
   private void print(Map<String, String> settings, Map<String, String> before) {
     settings.forEach((name, value) ->
-        cluster.say(
+        console.say(
             "setting "
                 + name
                 + ": "
@@ -365,7 +371,7 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
 
   private void print(List<RuleChange> changes) {
     if (!changes.isEmpty()) {
-      RulesCommand.print(cluster, changes, false);
+      RulesCommand.print(console, changes, false);
     }
   }
 }

@@ -37,7 +37,7 @@ final class ObjectOwner {
       return;
     }
     if (hasTenants(coming)
-        || ClusterSettings.ifReadable(cluster).map(ObjectOwner::hasTenants).orElse(true)) {
+        || ClusterSettings.ifReadable(cluster.client()).map(ObjectOwner::hasTenants).orElse(true)) {
       throw cluster.usage(
           object.get().place()
               + ": with tenants, a PrometheusRule object needs --tenant NAME, or "

@@ -2,7 +2,9 @@ package io.rafttsdb.cli.rules;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.node.rules.file.Rule;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.Recorded.Result;
@@ -109,7 +111,7 @@ final class PastEvaluations {
         steps = Math.ceilDiv(steps, 8);
         return;
       }
-      if (!(e instanceof ClusterOptions.Refused)) {
+      if (!(e instanceof Refused)) {
         throw e;
       }
       failures.put(fromMs, "the node " + e.getMessage());
@@ -127,6 +129,7 @@ final class PastEvaluations {
   private List<Points> query(long fromMs, long toMs) throws IOException, InterruptedException {
     byte[] answer =
         cluster
+            .client()
             .request("POST", "/api/v1/query_range")
             .asTenant(cluster.tenant().orElse(null))
             .with("start", Instant.ofEpochMilli(fromMs))
@@ -136,8 +139,8 @@ final class PastEvaluations {
             .with("nocache", 1)
             .with("histograms", "stored")
             .contentType("application/x-www-form-urlencoded")
-            .body(BodyPublishers.ofString("query=" + ClusterOptions.escaped(rule.expr())))
-            .piece(client);
+            .body(BodyPublishers.ofString("query=" + ClusterClient.escaped(rule.expr())))
+            .sendWithRetries(client);
     return JsonRecords.readData(answer, Matrix.class).result;
   }
 

@@ -2,6 +2,7 @@ package io.rafttsdb.cli.rules;
 
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterRules;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.SourceRecord;
 import io.rafttsdb.node.config.ConfigError;
@@ -36,6 +37,7 @@ abstract class RuleFilesCommand implements Callable<Integer>, ClusterOptions.Act
   @Mixin private ObjectOwner owner;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   /** Whether namespaces without a file are kept. */
   boolean keepsOthers() {
@@ -51,7 +53,8 @@ abstract class RuleFilesCommand implements Callable<Integer>, ClusterOptions.Act
     SortedMap<String, Found> found = RuleFiles.find(files);
     SourceFiles.refuseRecords(found);
     SortedMap<String, List<RuleGroup>> wanted = RuleFiles.groups(found);
-    SortedMap<String, List<RuleGroup>> present = new TreeMap<>(ClusterRules.present(cluster));
+    SortedMap<String, List<RuleGroup>> present =
+        new TreeMap<>(ClusterRules.present(cluster.client()));
     present.remove(SourceRecord.NAMESPACE);
     owner.check(cluster, found, Map.of());
     if (keepsOthers()) {
@@ -59,9 +62,9 @@ abstract class RuleFilesCommand implements Callable<Integer>, ClusterOptions.Act
     }
     List<RuleChange> changes = RuleChange.between(present, wanted);
     if (changesCluster()) {
-      ClusterRules.change(cluster, changes, wanted);
+      ClusterRules.change(cluster.client(), changes, wanted);
     }
-    RulesCommand.print(cluster, changes, json);
+    RulesCommand.print(console, changes, json);
     return ExitCode.OK;
   }
 }

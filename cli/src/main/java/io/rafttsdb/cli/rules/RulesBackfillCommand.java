@@ -6,9 +6,12 @@ import static java.util.Objects.requireNonNullElse;
 import io.rafttsdb.cli.backup.ImportLosses;
 import io.rafttsdb.cli.backup.TextImport;
 import io.rafttsdb.cli.command.ArgumentTypes;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterRules;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.format.SampleBlocks;
 import io.rafttsdb.cli.rules.PastEvaluations.Slots;
@@ -78,6 +81,7 @@ final class RulesBackfillCommand implements Callable<Integer>, ClusterOptions.Se
   private Path scratch = TemporaryDirectory.defaultParent();
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   private final InstantSource clock = InstantSource.system();
 
@@ -87,27 +91,32 @@ final class RulesBackfillCommand implements Callable<Integer>, ClusterOptions.Se
       throw cluster.usage("--start: expected a time before the end, got " + start.time());
     }
     String rules =
-        cluster.request("GET", ClusterRules.PATH).asTenant(cluster.tenant().orElse(null)).text();
+        cluster
+            .client()
+            .request("GET", ClusterRules.PATH)
+            .asTenant(cluster.tenant().orElse(null))
+            .send()
+            .text();
     List<RuleGroup> groups = RuleNamespaces.parse(rules).get(namespace);
     RuleGroup group =
         groups == null
             ? null
             : groups.stream().filter(each -> each.name().equals(name)).findFirst().orElse(null);
     if (group == null) {
-      throw new ClusterOptions.Refused(
+      throw new Refused(
           "has no group " + name + " in namespace " + namespace + ": see raft-tsdb rules list");
     }
     boolean isAll = true;
-    Map<String, String> settings = cluster.settings();
+    Map<String, String> settings = cluster.client().settings();
     Slots slots = slots(group, RuleSettings.DEFAULT.with(settings));
     String tenantLabel = settings.getOrDefault(Settings.TENANT_LABEL.name(), "");
-    try (HttpClient client = cluster.client()) {
+    try (HttpClient client = cluster.client().newHttpClient()) {
       for (int place = 0;
           place < group.rules().size();
           place++) { // in order: a rule may read earlier results
         Rule rule = group.rules().get(place);
         if (!rule.isAlert()) {
-          cluster.say(rule.name());
+          console.say(rule.name());
           isAll &= backfill(new RuleBackfill(cluster, client, group, place, slots, tenantLabel));
         }
       }
@@ -135,9 +144,11 @@ final class RulesBackfillCommand implements Callable<Integer>, ClusterOptions.Se
   private long delayMs() throws IOException, InterruptedException {
     String body =
         cluster
+            .client()
             .request(
-                "GET", "/api/v1/rules?type=record&rule_group%5B%5D=" + ClusterOptions.escaped(name))
+                "GET", "/api/v1/rules?type=record&rule_group%5B%5D=" + ClusterClient.escaped(name))
             .asTenant(cluster.tenant().orElse(null))
+            .send()
             .text();
     return JsonRecords.readData(body.getBytes(UTF_8), RulesListCommand.Listing.class)
         .groups()
@@ -152,11 +163,12 @@ final class RulesBackfillCommand implements Callable<Integer>, ClusterOptions.Se
     try (TemporaryDirectory directory = new TemporaryDirectory(scratch)) {
       SampleBlocks samples = new SampleBlocks(directory.path());
       boolean isAllEvaluated;
-      try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+      try (Progress progress = Progress.of(console.command(), Progress.Unit.TIME, 0)) {
         isAllEvaluated = rule.collect(samples, progress);
       }
-      ImportLosses losses = ImportLosses.ofBackfill(cluster, clock.instant());
-      return new TextImport(cluster, losses, clock.instant(), scratch).run(samples)
+      ImportLosses losses = ImportLosses.ofBackfill(cluster.client(), console, clock.instant());
+      return new TextImport(cluster.client(), console, losses, clock.instant(), scratch)
+              .run(samples)
           && isAllEvaluated;
     }
   }

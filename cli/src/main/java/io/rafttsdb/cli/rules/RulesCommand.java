@@ -2,7 +2,7 @@ package io.rafttsdb.cli.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.terminal.TextTable;
 import io.rafttsdb.node.rules.file.RuleChange;
 import io.rafttsdb.node.rules.file.RuleChange.Kind;
@@ -55,8 +55,8 @@ public final class RulesCommand implements Runnable {
 
   private record Change(String change, String namespace, String group, List<String> rules) {}
 
-  static void print(ClusterOptions cluster, List<RuleChange> changes, boolean json) {
-    PrintWriter out = cluster.out();
+  static void print(CommandConsole console, List<RuleChange> changes, boolean json) {
+    PrintWriter out = console.out();
     if (json) {
       List<Change> list =
           changes.stream()

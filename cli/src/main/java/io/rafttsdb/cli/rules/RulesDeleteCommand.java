@@ -1,8 +1,13 @@
 package io.rafttsdb.cli.rules;
 
+import static java.net.HttpURLConnection.HTTP_ACCEPTED;
+
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterRules;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.node.rules.file.RuleChange;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import java.io.IOException;
@@ -44,10 +49,11 @@ final class RulesDeleteCommand implements Callable<Integer>, ClusterOptions.Acts
   private boolean json;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    SortedMap<String, List<RuleGroup>> present = ClusterRules.present(cluster);
+    SortedMap<String, List<RuleGroup>> present = ClusterRules.present(cluster.client());
     List<RuleGroup> known = present.get(namespace);
     if (known == null) {
       throw unknown("namespace " + namespace, present.keySet());
@@ -64,22 +70,28 @@ final class RulesDeleteCommand implements Callable<Integer>, ClusterOptions.Acts
             .toList();
     for (String group : groups) {
       cluster
-          .request("DELETE", ClusterRules.path(namespace) + "/" + ClusterOptions.escaped(group))
-          .submit();
+          .client()
+          .request("DELETE", ClusterRules.path(namespace) + "/" + ClusterClient.escaped(group))
+          .send()
+          .require(HTTP_ACCEPTED);
     }
     if (groups.isEmpty()) {
-      cluster.request("DELETE", ClusterRules.path(namespace)).submit();
+      cluster
+          .client()
+          .request("DELETE", ClusterRules.path(namespace))
+          .send()
+          .require(HTTP_ACCEPTED);
     }
     RulesCommand.print(
-        cluster,
+        console,
         RuleChange.between(
             new TreeMap<>(Map.of(namespace, known)), new TreeMap<>(Map.of(namespace, left))),
         json);
     return ExitCode.OK;
   }
 
-  private static ClusterOptions.Refused unknown(String what, Set<String> known) {
-    return new ClusterOptions.Refused(
+  private static Refused unknown(String what, Set<String> known) {
+    return new Refused(
         "has no "
             + what
             + (known.isEmpty()

@@ -4,6 +4,7 @@ import io.rafttsdb.cli.backup.BackupPlace;
 import io.rafttsdb.cli.backup.BucketOptions;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterRules;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.SourceRecord;
 import io.rafttsdb.node.backup.BackupCatalog;
@@ -51,6 +52,7 @@ final class RulesExportCommand implements Callable<Integer>, ClusterOptions.Acts
   @Mixin private BucketOptions buckets;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -62,15 +64,15 @@ final class RulesExportCommand implements Callable<Integer>, ClusterOptions.Acts
     SortedMap<String, String> files =
         new TreeMap<>(backup == null ? ofCluster(unreadable) : ofBackup(backup));
     files.remove(SourceRecord.NAMESPACE);
-    RuleFiles.write(directory, files).forEach(file -> cluster.say(file.toString()));
+    RuleFiles.write(directory, files).forEach(file -> console.say(file.toString()));
     for (String namespace : unreadable) {
-      cluster.say(
+      console.say(
           "not done: the cluster can't read its stored rules of namespace "
               + namespace
               + ". To see their text, make a backup and export --from it");
     }
     if (files.isEmpty() && unreadable.isEmpty()) {
-      cluster.say("there are no rules to export");
+      console.say("there are no rules to export");
     }
     return unreadable.isEmpty() ? ExitCode.OK : ExitCode.NOT_DONE;
   }
@@ -78,7 +80,7 @@ final class RulesExportCommand implements Callable<Integer>, ClusterOptions.Acts
   private SortedMap<String, String> ofCluster(List<String> unreadable)
       throws IOException, InterruptedException {
     SortedMap<String, String> files = new TreeMap<>();
-    ClusterRules.present(cluster)
+    ClusterRules.present(cluster.client())
         .forEach((namespace, groups) -> {
           if (RuleNamespaces.isUnreadable(groups)) {
             unreadable.add(namespace);
@@ -103,7 +105,7 @@ final class RulesExportCommand implements Callable<Integer>, ClusterOptions.Acts
     }
     String tenant = cluster.tenant().orElse("");
     if (!state.tenantRules().isEmpty() && !state.tenantRules().containsKey(tenant)) {
-      cluster.say(
+      console.say(
           "note: with --tenant, the backup has the rules of "
               + String.join(", ", state.tenantRules().keySet()));
     }

@@ -3,6 +3,7 @@ package io.rafttsdb.cli.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
@@ -31,6 +32,7 @@ import picocli.CommandLine.Option;
 final class RulesListCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Option(names = "--json", description = "Print the node's JSON response.")
   private boolean json;
@@ -53,8 +55,8 @@ final class RulesListCommand implements Callable<Integer>, ClusterOptions.ActsAs
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    PrintWriter out = cluster.out();
-    String body = cluster.get("/api/v1/rules");
+    PrintWriter out = console.out();
+    String body = cluster.client().get("/api/v1/rules");
     if (json) {
       out.println(body);
       return ExitCode.OK;
@@ -69,7 +71,7 @@ final class RulesListCommand implements Callable<Integer>, ClusterOptions.ActsAs
           ProgramName.example("  raft-tsdb rules load FILE")
               + cluster.tenant().map(name -> " --tenant " + name).orElse("")
               + " --url "
-              + cluster.url());
+              + cluster.client().url());
       return ExitCode.OK;
     }
     TextTable table =

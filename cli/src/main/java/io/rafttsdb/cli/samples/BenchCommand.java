@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.command.ArgumentTypes;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.ShutdownHook;
 import io.rafttsdb.cli.samples.BenchLoad.BenchSeries;
@@ -110,6 +111,7 @@ public final class BenchCommand implements Callable<Integer>, ClusterOptions.Act
   private String writePath;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   private final InstantSource clock = InstantSource.system();
   private final CountDownLatch stop = new CountDownLatch(1);
@@ -133,15 +135,15 @@ public final class BenchCommand implements Callable<Integer>, ClusterOptions.Act
       throw cluster.usage("--write-path: expected a path such as /api/v1/write, got " + writePath);
     }
     CountDownLatch printed = new CountDownLatch(1);
-    try (HttpClient client = cluster.client();
+    try (HttpClient client = cluster.client().newHttpClient();
         ShutdownHook _ = new ShutdownHook("bench-end", () -> endEarly(printed))) {
-      BenchLoad writes = new BenchLoad("write", "samples", client, cluster.identity());
-      BenchLoad reads = new BenchLoad("query", "queries", client, cluster.identity());
+      BenchLoad writes = new BenchLoad("write", "samples", client, cluster.client().identity());
+      BenchLoad reads = new BenchLoad("query", "queries", client, cluster.client().identity());
       List<Work> works = works(writes, reads);
       long startNanos = System.nanoTime();
       List<Thread> threads = works.stream().map(this::start).toList();
       shownNanos = System.nanoTime();
-      try (Progress _ = Progress.of(cluster.command(), () -> progress(writes, reads))) {
+      try (Progress _ = Progress.of(console.command(), () -> progress(writes, reads))) {
         boolean _ = stop.await(duration.toNanos(), TimeUnit.NANOSECONDS);
         stop.countDown();
         for (Thread thread : threads) {
@@ -164,7 +166,7 @@ public final class BenchCommand implements Callable<Integer>, ClusterOptions.Act
       for (int at = start; at < end; at += batch) {
         batches.add(new BenchSeries(at, Math.min(end, at + batch)));
       }
-      URI target = ClientOptions.resolve(cluster.url(), writePath);
+      URI target = ClientOptions.resolve(cluster.client().url(), writePath);
       works.add(() -> write(writes, target, batches));
     }
     for (int i = 0; i < readers; i++) {
@@ -212,7 +214,8 @@ public final class BenchCommand implements Callable<Integer>, ClusterOptions.Act
               + "&step="
               + STEP_S;
       load.send(
-          HttpRequest.newBuilder(ClientOptions.resolve(cluster.url(), path)).timeout(QUERY_LIMIT),
+          HttpRequest.newBuilder(ClientOptions.resolve(cluster.client().url(), path))
+              .timeout(QUERY_LIMIT),
           1);
     }
   }
@@ -241,7 +244,7 @@ public final class BenchCommand implements Callable<Integer>, ClusterOptions.Act
   }
 
   private void print(List<BenchLoad> loads, double seconds) {
-    PrintWriter out = cluster.out();
+    PrintWriter out = console.out();
     TextTable table = new TextTable(BenchLoad.HEAD);
     loads.forEach(load -> table.add(load.row(seconds)));
     table.print(out);

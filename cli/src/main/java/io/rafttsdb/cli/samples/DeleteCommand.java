@@ -1,10 +1,13 @@
 package io.rafttsdb.cli.samples;
 
+import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
 import static java.util.Objects.requireNonNullElse;
 
 import io.rafttsdb.cli.command.ArgumentTypes;
 import io.rafttsdb.cli.command.BlockCleaning;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Terminal;
@@ -72,6 +75,7 @@ public final class DeleteCommand implements Callable<Integer>, ClusterOptions.Ac
   private boolean freesDisk;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   private final InstantSource clock = InstantSource.system();
 
@@ -84,45 +88,48 @@ public final class DeleteCommand implements Callable<Integer>, ClusterOptions.Ac
     if (start != null && end != null && end.isBefore(start)) {
       throw cluster.usage("--end: expected a time after --start, got " + end);
     }
-    try (HttpClient client = cluster.client()) {
+    try (HttpClient client = cluster.client().newHttpClient()) {
       if (!preview(client)) {
         if (freesDisk && !isDryRun) {
-          cluster.say("No series matches, so only earlier deletes are carried out.");
+          console.say("No series matches, so only earlier deletes are carried out.");
           return freeDisk();
         }
-        cluster.say("not done: no series matches");
+        console.say("not done: no series matches");
         return ExitCode.NOT_DONE;
       }
     }
     if (isDryRun) {
-      cluster.say("Nothing was deleted.");
+      console.say("Nothing was deleted.");
       return ExitCode.OK;
     }
     if (!isConfirmed
-        && !Terminal.confirms("Only a backup can bring them back. Delete?", cluster::say)) {
+        && !Terminal.confirms("Only a backup can bring them back. Delete?", console::say)) {
       return ExitCode.NOT_DONE;
     }
-    selected("POST", "/api/v1/admin/tsdb/delete_series", start, end).perform();
-    cluster.say(
+    selected("POST", "/api/v1/admin/tsdb/delete_series", start, end)
+        .send()
+        .require(HTTP_NO_CONTENT);
+    console.say(
         "Deleted. Senders may write these series again; the setting receive_relabel_configs drops them on arrival.");
-    cluster.say(
+    console.say(
         "Memory is free now, except for series that still have samples of the last five hours.");
     if (freesDisk) {
       return freeDisk();
     }
-    cluster.say(
+    console.say(
         "Disk space is free once their blocks are next compacted or expire. To free it now, run this again with --free-disk.");
     return ExitCode.OK;
   }
 
   private int freeDisk() throws IOException, InterruptedException {
-    BlockCleaning.await(cluster);
+    BlockCleaning.await(cluster.client(), console);
     return ExitCode.OK;
   }
 
-  private ClusterOptions.Request selected(
+  private ClusterClient.Request selected(
       String method, String path, @Nullable Instant from, @Nullable Instant to) {
     return cluster
+        .client()
         .request(method, path)
         .with("match[]", selector)
         .with("start", from)
@@ -133,7 +140,9 @@ public final class DeleteCommand implements Callable<Integer>, ClusterOptions.Ac
       HttpClient client, @Nullable Instant from, @Nullable Instant to, int limit)
       throws IOException, InterruptedException {
     return JsonRecords.read(
-            selected("GET", "/api/v1/series", from, to).with("limit", limit).piece(client),
+            selected("GET", "/api/v1/series", from, to)
+                .with("limit", limit)
+                .sendWithRetries(client),
             Found.class)
         .data;
   }
@@ -144,8 +153,8 @@ public final class DeleteCommand implements Callable<Integer>, ClusterOptions.Ac
       return false;
     }
     List<String> metrics =
-        selected("GET", "/api/v1/label/__name__/values", start, end).read(Names.class).data;
-    cluster.say(
+        selected("GET", "/api/v1/label/__name__/values", start, end).send().read(Names.class).data;
+    console.say(
         (series.size() > COUNTED_MAX ? "More than " : "")
             + Humanize.count(Math.min(series.size(), COUNTED_MAX))
             + " series of "
@@ -156,17 +165,17 @@ public final class DeleteCommand implements Callable<Integer>, ClusterOptions.Ac
     for (Map<String, String> each : series.subList(0, Math.min(series.size(), SHOWN_MAX))) {
       Labels.Builder labels = Labels.EMPTY.toBuilder();
       each.forEach(labels::set);
-      cluster.say("  " + labels.build());
+      console.say("  " + labels.build());
     }
     Instant from = requireNonNullElse(start, EARLIEST);
     Instant to = requireNonNullElse(end, clock.instant().plus(Duration.ofDays(1)));
-    cluster.say(
+    console.say(
         "Their samples from about "
             + edge(client, from, to)
             + " to "
             + edge(client, to, from)
             + (start == null && end == null ? ", which is all that they have" : ""));
-    new TenantsReached(cluster, client, selector, start, end)
+    new TenantsReached(cluster.client(), console, client, selector, start, end)
         .show(series, series.size() <= COUNTED_MAX);
     return true;
   }

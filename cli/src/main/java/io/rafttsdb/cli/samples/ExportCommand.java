@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.command.ArgumentTypes;
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
+import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.format.ExactText;
@@ -132,6 +134,7 @@ public final class ExportCommand implements Callable<Integer>, ClusterOptions.Ac
   private boolean acceptsLoss;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   private final InstantSource clock = InstantSource.system();
 
@@ -147,7 +150,7 @@ public final class ExportCommand implements Callable<Integer>, ClusterOptions.Ac
 
   @Override
   public Integer call() throws InterruptedException {
-    PrintWriter err = cluster.command().commandLine().getErr();
+    PrintWriter err = console.err();
     ReadQuery query = query();
     if (exact && format != Format.CSV) {
       throw cluster.usage("--exact requires --format csv: the other formats are always exact");
@@ -159,7 +162,10 @@ public final class ExportCommand implements Callable<Integer>, ClusterOptions.Ac
       run(query);
       return reportLosses(err) ? ExitCode.OK : ExitCode.NOT_DONE;
     } catch (IOException | RequestRefused e) {
-      err.println(cluster.out().checkError() ? "not done: " + e.getMessage() : cluster.failure(e));
+      err.println(
+          console.out().checkError()
+              ? "not done: " + e.getMessage()
+              : CommandErrors.notDone(e, cluster.client()));
     }
     err.flush();
     return ExitCode.NOT_DONE;
@@ -212,7 +218,7 @@ public final class ExportCommand implements Callable<Integer>, ClusterOptions.Ac
 
   private void run(ReadQuery query) throws IOException, InterruptedException {
     List<String> columns = format == Format.CSV ? labelNames(query) : List.of();
-    try (RaftTsdbClient client = cluster.connect();
+    try (RaftTsdbClient client = cluster.client().connect();
         SampleStream stream = client.stream(query, ReadOptions.DEFAULT)) {
       write(stream, columns);
     }
@@ -222,7 +228,7 @@ public final class ExportCommand implements Callable<Integer>, ClusterOptions.Ac
       throws IOException, InterruptedException {
     Path to = path;
     if (to == null) {
-      writeText(stream, columns, new CheckedOutput(Terminal.data(cluster.out())));
+      writeText(stream, columns, new CheckedOutput(Terminal.data(console.out())));
     } else if (format == Format.BLOCKS) {
       writeBlocks(stream, Files.createDirectories(to));
     } else if (isStream(to)) {
@@ -253,8 +259,8 @@ public final class ExportCommand implements Callable<Integer>, ClusterOptions.Ac
     TextOutput out = new TextOutput(to);
     try (Progress progress =
         path == null && Terminal.isInteractive()
-            ? Progress.hidden(cluster.command())
-            : Progress.of(cluster.command(), Progress.Unit.SAMPLES, 0)) {
+            ? Progress.hidden(console.command())
+            : Progress.of(console.command(), Progress.Unit.SAMPLES, 0)) {
       SampleOutput text =
           format == Format.CSV
               ? new SampleOutput.Csv(out, columns, exact)
@@ -270,7 +276,7 @@ public final class ExportCommand implements Callable<Integer>, ClusterOptions.Ac
       throws IOException, InterruptedException {
     try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent);
         TemporaryDirectory drafts = new TemporaryDirectory(directory);
-        Progress progress = Progress.of(cluster.command(), Progress.Unit.SAMPLES, 0)) {
+        Progress progress = Progress.of(console.command(), Progress.Unit.SAMPLES, 0)) {
       List<Path> written = new ArrayList<>();
       SampleBlocks.BlockSink sink =
           block -> {
@@ -291,10 +297,12 @@ public final class ExportCommand implements Callable<Integer>, ClusterOptions.Ac
 
   private List<String> labelNames(ReadQuery query) throws IOException, InterruptedException {
     return cluster
+        .client()
         .request("GET", "/api/v1/labels")
         .with("match[]", selector)
         .with("start", ExactText.seconds(query.startMs()))
         .with("end", ExactText.seconds(query.endMs()))
+        .send()
         .read(DeleteCommand.Names.class)
         .data();
   }

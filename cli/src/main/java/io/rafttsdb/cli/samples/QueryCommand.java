@@ -1,8 +1,9 @@
 package io.rafttsdb.cli.samples;
 
 import io.rafttsdb.cli.command.ArgumentTypes;
+import io.rafttsdb.cli.command.ClusterClient.Request;
 import io.rafttsdb.cli.command.ClusterOptions;
-import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Terminal;
@@ -49,6 +50,7 @@ public final class QueryCommand
       Pattern.compile("\\b([0-9]{1,6}):([0-9]{1,6}): parse error");
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   @Parameters(paramLabel = "EXPRESSION", description = "PromQL expression; quote it for the shell.")
   private String expression;
@@ -120,7 +122,7 @@ public final class QueryCommand
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    PrintWriter out = cluster.out();
+    PrintWriter out = console.out();
     if (exact && !form.csv) {
       throw cluster.usage("--exact requires --csv");
     }
@@ -129,32 +131,32 @@ public final class QueryCommand
     }
     Range range = range(clock.instant());
     if (form.json) {
-      Terminal.data(out).println(request(range).within(timeout).text());
+      Terminal.data(out).println(request(range).within(timeout).send().text());
       return exitCode();
     }
     QueryResult result;
-    try (RaftTsdbClient client = cluster.connect(timeout)) {
+    try (RaftTsdbClient client = cluster.client().connect(timeout)) {
       result = ask(client, range);
     }
     if (form.csv) {
       new QueryOutput.Csv(Terminal.data(out), exact).print(result.value());
-      PrintWriter err = cluster.command().commandLine().getErr();
+      PrintWriter err = console.err();
       result.warnings().forEach(warning -> err.println(Terminal.escaped("warning: " + warning)));
     } else {
       new QueryOutput.Table(
               out, range == null ? null : range.start, range == null ? null : range.step)
           .print(result.value());
-      result.warnings().forEach(warning -> cluster.say("warning: " + warning));
-      result.infos().forEach(info -> cluster.say("info: " + info));
+      result.warnings().forEach(warning -> console.say("warning: " + warning));
+      result.infos().forEach(info -> console.say("info: " + info));
     }
     return exitCode();
   }
 
   private int exitCode() {
-    if (!cluster.out().checkError()) {
+    if (!console.out().checkError()) {
       return ExitCode.OK;
     }
-    cluster.command().commandLine().getErr().println("not done: " + ExportCommand.NOT_WRITTEN);
+    console.err().println("not done: " + ExportCommand.NOT_WRITTEN);
     return ExitCode.NOT_DONE;
   }
 
@@ -198,6 +200,7 @@ public final class QueryCommand
   private Request request(@Nullable Range range) {
     Request request =
         cluster
+            .client()
             .request("GET", range == null ? "/api/v1/query" : "/api/v1/query_range")
             .with("query", expression)
             .with("consistency", stale ? "stale" : null);

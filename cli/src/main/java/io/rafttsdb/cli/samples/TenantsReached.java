@@ -1,6 +1,8 @@
 package io.rafttsdb.cli.samples;
 
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.Answer;
+import io.rafttsdb.cli.command.ClusterClient;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.Terminal;
@@ -14,7 +16,6 @@ import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.storage.model.Matcher;
 import java.io.IOException;
 import java.net.http.HttpClient;
-import java.net.http.HttpResponse;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The part of a delete's preview that says whose series a selector reaches. */
 record TenantsReached(
-    ClusterOptions cluster,
+    ClusterClient cluster,
+    CommandConsole console,
     HttpClient client,
     String selector,
     @Nullable Instant start,
@@ -56,9 +58,9 @@ record TenantsReached(
               each.tenant.isEmpty() ? "(no tenant)" : Terminal.escaped(each.tenant),
               (each.isExact ? "" : "over ") + Humanize.count(each.series)));
     }
-    table.print(cluster.out());
+    table.print(console.out());
     if (counts.size() > LISTED_MAX) {
-      cluster.say("and " + Humanize.count(counts.size() - LISTED_MAX) + " more");
+      console.say("and " + Humanize.count(counts.size() - LISTED_MAX) + " more");
     }
     if (counts.size() > 1) {
       warn(label, counts);
@@ -68,14 +70,14 @@ record TenantsReached(
   private void warn(String label, List<Count> counts) {
     List<String> tenants =
         counts.stream().map(Count::tenant).filter(name -> !name.isEmpty()).toList();
-    cluster.say(
+    console.say(
         "warning: this reaches "
             + Humanize.count(tenants.size(), "tenant")
             + (tenants.size() < counts.size() ? ", and series of no tenant" : "")
             + ". To delete only the series of "
             + tenants.getFirst()
             + ":");
-    cluster.say(
+    console.say(
         "  "
             + ProgramName.calledAs()
             + " delete "
@@ -88,14 +90,11 @@ record TenantsReached(
 
   /** Empty without tenants. A tenant may read this report, but not the settings. */
   private String label() throws IOException, InterruptedException {
-    HttpResponse<String> answer =
-        cluster.request("GET", DiagnosisEndpoints.TENANTS).with("local", true).send();
+    Answer answer = cluster.request("GET", DiagnosisEndpoints.TENANTS).with("local", true).send();
     if (answer.statusCode() == 200) {
       return JsonRecords.read(answer.body(), Label.class).label;
     }
-    cluster.say(
-        "warning: can't tell which tenants this reaches: "
-            + ClusterOptions.readable(answer.statusCode(), answer.body()));
+    console.say("warning: can't tell which tenants this reaches: " + answer.readable());
     return "";
   }
 
@@ -112,13 +111,16 @@ record TenantsReached(
     List<String> tenants = new ArrayList<>(List.of(""));
     tenants.addAll(
         request("/api/v1/label/" + label + "/values", selector)
+            .send()
             .read(DeleteCommand.Names.class)
             .data());
     int max = Math.clamp(FETCHED_MAX / tenants.size(), 1, DeleteCommand.COUNTED_MAX);
     List<Count> counts = new ArrayList<>();
     for (String tenant : tenants) {
       byte[] answer =
-          request("/api/v1/series", narrowed(label, tenant)).with("limit", max + 1).piece(client);
+          request("/api/v1/series", narrowed(label, tenant))
+              .with("limit", max + 1)
+              .sendWithRetries(client);
       int found = JsonRecords.read(answer, DeleteCommand.Found.class).data().size();
       if (found > 0) {
         counts.add(new Count(tenant, Math.min(found, max), found <= max));
@@ -127,7 +129,7 @@ record TenantsReached(
     return counts;
   }
 
-  private ClusterOptions.Request request(String path, String matching) {
+  private ClusterClient.Request request(String path, String matching) {
     return cluster
         .request("GET", path)
         .with("match[]", matching)

@@ -3,6 +3,7 @@ package io.rafttsdb.cli.samples;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.MetricDescriptions;
@@ -92,12 +93,13 @@ public final class WriteCommand implements Callable<Integer>, ClusterOptions.Act
   private @Nullable Charset encoding;
 
   @Mixin private ClusterOptions cluster;
+  @Mixin private CommandConsole console;
 
   private final InstantSource clock = InstantSource.system();
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    PrintWriter out = cluster.out();
+    PrintWriter out = console.out();
     Instant at = time == null ? clock.instant() : time;
     ExpositionSamples text =
         new ExpositionSamples(
@@ -105,7 +107,7 @@ public final class WriteCommand implements Callable<Integer>, ClusterOptions.Act
     ReadingReport report = new ReadingReport();
     Queue<String> problems = new ArrayBlockingQueue<>(PROBLEMS_MAX);
     boolean isRead = true;
-    try (RaftTsdbClient client = cluster.connect();
+    try (RaftTsdbClient client = cluster.client().connect();
         SampleWriter writer = new SampleWriter(client, OPTIONS)) {
       try (InputStream in = input()) {
         text.read(in, (series, ms, bits) -> write(writer, series, ms, bits, problems), report);
@@ -114,7 +116,7 @@ public final class WriteCommand implements Callable<Integer>, ClusterOptions.Act
       } catch (IOException e) {
         String source = lines.isEmpty() ? "standard input" : "the arguments";
         String advice = e instanceof WrongEncoding ? TextFile.ENCODING_ADVICE : "";
-        cluster.say("not done: can't read " + source + ": " + CommandErrors.text(e) + advice);
+        console.say("not done: can't read " + source + ": " + CommandErrors.text(e) + advice);
         isRead = false;
       }
       writer.flush();
@@ -133,7 +135,7 @@ public final class WriteCommand implements Callable<Integer>, ClusterOptions.Act
       if (writer.refused() + writer.unknown() > 0) {
         return ExitCode.NOT_DONE;
       }
-      MetricDescriptions.send(report.families(), cluster);
+      MetricDescriptions.send(report.families(), cluster.client());
       if (report.wrongCount() > 0 || !report.leftOut().isEmpty()) {
         return ExitCode.NOT_DONE;
       }

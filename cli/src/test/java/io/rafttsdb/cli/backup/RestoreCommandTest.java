@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rafttsdb.cli.Program;
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterRules;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.client.MetricMetadata;
@@ -146,13 +146,13 @@ final class RestoreCommandTest {
   }
 
   private static long status(NodesInProcess cluster, String field) throws Exception {
-    return JsonRecords.read(cluster.get(0, ClusterOptions.STATUS).body(), JsonNode.class)
+    return JsonRecords.read(cluster.get(0, ClusterClient.STATUS).body(), JsonNode.class)
         .required(field)
         .asLong();
   }
 
   private static Map<String, String> settings(NodesInProcess cluster) throws Exception {
-    return JsonRecords.read(cluster.get(0, ClusterOptions.SETTINGS).body(), SettingsReport.class)
+    return JsonRecords.read(cluster.get(0, ClusterClient.SETTINGS).body(), SettingsReport.class)
         .settings();
   }
 

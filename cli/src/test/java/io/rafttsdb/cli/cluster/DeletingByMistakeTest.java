@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.Program;
-import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.RaftTsdbClient;
@@ -34,7 +34,7 @@ final class DeletingByMistakeTest {
       nodes.startAll();
       int follower = 1 - nodes.leader();
       String url = "--url=" + nodes.uri(follower, "");
-      String settings = ClusterOptions.SETTINGS + "?retention_time=";
+      String settings = ClusterClient.SETTINGS + "?retention_time=";
       assertThat(post(nodes, follower, settings + "6m")).as("without history").startsWith("200");
       assertThat(Program.run("settings", "retention_time=15d", url).exitCode()).isZero();
       long nowMs = System.currentTimeMillis();
@@ -51,7 +51,7 @@ final class DeletingByMistakeTest {
           .startsWith("409")
           .contains("not months", "would delete the samples from", "confirm=true");
       assertThat(post(nodes, follower, settings + "6M")).startsWith("400").contains("186d");
-      assertThat(post(nodes, follower, ClusterOptions.SETTINGS + "?retention_size=100"))
+      assertThat(post(nodes, follower, ClusterClient.SETTINGS + "?retention_size=100"))
           .startsWith("400");
       for (String change :
           List.of(
@@ -59,7 +59,7 @@ final class DeletingByMistakeTest {
               "retention_time=4d&confirm=false",
               "retention_size=1B",
               "retention_filter=kept%7B%7D:4d")) {
-        assertThat(post(nodes, follower, ClusterOptions.SETTINGS + "?rules_catch_up=7m&" + change))
+        assertThat(post(nodes, follower, ClusterClient.SETTINGS + "?rules_catch_up=7m&" + change))
             .startsWith("409")
             .contains("would delete the samples");
       }
@@ -136,9 +136,9 @@ final class DeletingByMistakeTest {
             .until(() -> nodes.post(0, "/api/v1/import/prometheus", line).statusCode() == 204);
       }
 
-      assertThat(post(nodes, 0, ClusterOptions.SETTINGS + "?retention_time=2d")).startsWith("409");
-      assertThat(post(nodes, 0, ClusterOptions.SETTINGS + "?retention_time=4d")).startsWith("200");
-      assertThat(post(nodes, 0, ClusterOptions.SETTINGS + "?tenant_label=team"))
+      assertThat(post(nodes, 0, ClusterClient.SETTINGS + "?retention_time=2d")).startsWith("409");
+      assertThat(post(nodes, 0, ClusterClient.SETTINGS + "?retention_time=4d")).startsWith("200");
+      assertThat(post(nodes, 0, ClusterClient.SETTINGS + "?tenant_label=team"))
           .startsWith("409")
           .contains("would give tenants 1 series");
 
