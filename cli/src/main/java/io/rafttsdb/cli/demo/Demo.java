@@ -1,7 +1,5 @@
 package io.rafttsdb.cli.demo;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.demo.DemoScreen.DemoTable;
 import io.rafttsdb.cli.demo.DemoScreen.RedrawnLines.Line;
@@ -14,15 +12,12 @@ import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.io.RandomAccessFile;
-import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -41,8 +36,6 @@ import org.slf4j.LoggerFactory;
 
 /** Runs the demo: starts the nodes, waits for them, shows how to use them, and stops them. */
 public final class Demo {
-
-  private static final String MAIN_CLASS = "io.rafttsdb.cli.RaftTsdb";
 
   private static final Logger log = LoggerFactory.getLogger(Demo.class);
   private static final Duration POLL = Duration.ofMillis(200);
@@ -159,7 +152,7 @@ public final class Demo {
     for (MemberAddress member : layout.members()) {
       NodeProcess node = NodeProcess.start(member, layout);
       nodes.add(node);
-      var _ = node.process.onExit().thenRun(() -> nodeEnded(node));
+      var _ = node.process().onExit().thenRun(() -> nodeEnded(node));
     }
   }
 
@@ -285,7 +278,7 @@ public final class Demo {
         log.debug("{} is not reachable", node.member().name(), e);
       }
       rows.add(
-          new DemoTable.Row(node.member(), node.process.pid(), node.process.isAlive(), status));
+          new DemoTable.Row(node.member(), node.process().pid(), node.process().isAlive(), status));
     }
     return rows;
   }
@@ -295,7 +288,7 @@ public final class Demo {
   }
 
   private synchronized List<NodeProcess> living() {
-    return nodes.stream().filter(node -> node.process.isAlive()).toList();
+    return nodes.stream().filter(node -> node.process().isAlive()).toList();
   }
 
   /** Runs in the shutdown hook. */
@@ -312,7 +305,7 @@ public final class Demo {
       screen.say("");
       screen.say("Stopping " + running.size() + " nodes ...");
     }
-    running.forEach(node -> node.process.destroy()); // SIGTERM
+    running.forEach(node -> node.process().destroy()); // SIGTERM
     try {
       for (NodeProcess node : running) {
         node.awaitEnd(STOP_LIMIT);
@@ -378,58 +371,6 @@ public final class Demo {
       Count first = counts.getFirst();
       Count last = counts.getLast();
       return (last.samples - first.samples) * 1e9 / Math.max(1, last.nanos - first.nanos);
-    }
-  }
-
-  /** One node of the demo: a child process with the same JVM, options and class path. */
-  record NodeProcess(MemberAddress member, Path log, Process process) {
-
-    private static final int TAIL_BYTES = 16 << 10;
-    private static final int LAST_LINES = 12;
-
-    /** Of the machine's memory, for all heaps: what three JVMs take by default. */
-    private static final int HEAPS_PERCENT = 75;
-
-    /** Starts the node and appends its output to its log. */
-    static NodeProcess start(MemberAddress member, DemoLayout layout) throws IOException {
-      Path configuration = layout.configuration(member);
-      Path log = layout.log(member);
-      List<String> command = new ArrayList<>();
-      command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-      if (layout.members().size() > 3) { // first, so that the user's options override it
-        command.add("-XX:MaxRAMPercentage=" + HEAPS_PERCENT / layout.members().size());
-      }
-      command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-      command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
-      command.addAll(List.of("server", "--config", configuration.toString()));
-      command.addAll(List.of("--parent", Long.toString(ProcessHandle.current().pid())));
-      Process process =
-          new ProcessBuilder(command)
-              .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-              .start();
-      process.getOutputStream().close();
-      return new NodeProcess(member, log, process);
-    }
-
-    /** Waits for the process to exit, and kills it after {@code limit}. */
-    void awaitEnd(Duration limit) throws InterruptedException {
-      if (!process.waitFor(limit)) {
-        process.destroyForcibly().waitFor();
-      }
-    }
-
-    List<String> lastLines() {
-      try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "r")) {
-        long start = Math.max(0, file.length() - TAIL_BYTES);
-        byte[] tail = new byte[(int) (file.length() - start)];
-        file.seek(start);
-        file.readFully(tail);
-        List<String> lines = new String(tail, UTF_8).lines().toList();
-        return lines.subList(Math.max(0, lines.size() - LAST_LINES), lines.size());
-      } catch (IOException e) {
-        return List.of("(" + log + " can't be read: " + e.getMessage() + ")");
-      }
     }
   }
 }

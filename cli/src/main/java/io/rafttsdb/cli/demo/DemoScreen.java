@@ -2,7 +2,6 @@ package io.rafttsdb.cli.demo;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.rafttsdb.cli.demo.Demo.NodeProcess;
 import io.rafttsdb.cli.demo.DemoScreen.DemoTable.Row;
 import io.rafttsdb.cli.demo.DemoScreen.RedrawnLines.Line;
 import io.rafttsdb.cli.terminal.Humanize;

@@ -1,7 +1,7 @@
 package io.rafttsdb.cli.format;
 
-import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import io.rafttsdb.node.ingest.exposition.KnownSeries;
+import io.rafttsdb.node.ingest.exposition.Label;
 import io.rafttsdb.storage.model.Labels;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -1,11 +1,9 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.query.SummarizeHead.LabelSummary;
 import io.rafttsdb.storage.api.HeadStats.LabelCounts;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Labels.Bytewise;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -65,9 +63,6 @@ final class Cardinality {
     }
   }
 
-  /** The length prefixes of a name and a value, which Prometheus stores in each series. */
-  private static final int LENGTHS_BYTES = 2;
-
   private final List<LabelCounts> shards;
   private final BudgetScope budget;
   private final Largest metrics;
@@ -103,22 +98,21 @@ final class Cardinality {
     return cardinality;
   }
 
-  /** The same from the shards' summaries, which makes it approximate for large Heads. */
-  static Cardinality merged(List<SummarizeHead.Summary> shards, int limit, BudgetScope budget) {
+  /** Adds up the shards' top lists. The result is approximate if a list was cut short. */
+  static Cardinality merged(
+      Stream<Count> metrics,
+      Stream<Count> pairs,
+      Stream<LabelSummary> labels,
+      int limit,
+      BudgetScope budget) {
     Cardinality merged = new Cardinality(List.of(), limit, budget);
     try (BudgetScope tables = budget.nested()) {
       forEachName(
-          shards.stream().flatMap(each -> each.metrics().stream()),
-          Count::name,
-          tables,
-          (name, counts) -> merged.metrics.add(sum(name, counts)));
+          metrics, Count::name, tables, (name, counts) -> merged.metrics.add(sum(name, counts)));
       forEachName(
-          shards.stream().flatMap(each -> each.pairs().stream()),
-          Count::name,
-          tables,
-          (name, counts) -> merged.pairs.add(sum(name, counts)));
+          pairs, Count::name, tables, (name, counts) -> merged.pairs.add(sum(name, counts)));
       forEachName(
-          shards.stream().flatMap(each -> each.labels().stream()),
+          labels,
           LabelSummary::name,
           tables,
           (name, parts) ->
@@ -163,7 +157,7 @@ final class Cardinality {
               long series = here + seriesOf(later, name, value);
               pair(name, value, series);
               valuesAndBytes[0]++;
-              valuesAndBytes[1] += series * pairBytes(name, value);
+              valuesAndBytes[1] += series * LabelSummary.pairBytes(name, value);
             }
           });
     }
@@ -176,15 +170,6 @@ final class Cardinality {
       values.add(new Count(name, valueCount));
       bytes.add(new Count(name, byteCount));
     }
-  }
-
-  /** What a label takes in one series. */
-  static int pairBytes(String name, String value) {
-    return bytes(name) + bytes(value) + LENGTHS_BYTES;
-  }
-
-  private static int bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8).length;
   }
 
   private static long seriesOf(List<LabelCounts> shards, String name, String value) {

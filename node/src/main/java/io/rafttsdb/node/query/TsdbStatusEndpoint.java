@@ -100,7 +100,7 @@ record TsdbStatusEndpoint(Reads reads) {
     try (BudgetScope summaries = budget.nested()) {
       List<SummarizeHead.Summary> shards = storage.collect(new SummarizeHead(limit), summaries);
       List<HeadStats> stats = shards.stream().map(SummarizeHead.Summary::stats).toList();
-      Cardinality cardinality = Cardinality.merged(shards, limit, budget);
+      Cardinality cardinality = SummarizeHead.merge(shards, limit, budget);
       return PrometheusApi.success(json -> write(json, stats, cardinality));
     }
   }

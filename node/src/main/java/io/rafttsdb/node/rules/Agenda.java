@@ -1,6 +1,6 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.state.StoredGroup;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

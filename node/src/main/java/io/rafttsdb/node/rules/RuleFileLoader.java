@@ -6,7 +6,7 @@ import io.rafttsdb.node.rules.file.RuleChange;
 import io.rafttsdb.node.rules.file.RuleFiles;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.RuleStore;
-import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.state.StoredGroup;
 import io.rafttsdb.node.settings.FileDifference;
 import io.rafttsdb.node.settings.FileVersions;
 import io.rafttsdb.node.shard.ShardTable;

@@ -42,7 +42,7 @@ final class ReleasedQueryMessagesTest {
             new HeadStats(1, 2, 3, 4, 5, 6, 7),
             List.of(new Cardinality.Count("m", 8)),
             List.of(new Cardinality.Count("id=1", 9)),
-            List.of(new SummarizeHead.LabelSummary("id", 10, 11, List.of(12L, 13L))));
+            List.of(new LabelSummary("id", 10, 11, List.of(12L, 13L))));
     assertThat(SummarizeHead.readRequest(sent("head", head))).isEqualTo(head);
     assertThat(answered("head", head, summary)).isEqualTo(summary);
   }

@@ -34,7 +34,7 @@ final class SummarizeHeadTest {
       summaries.add(new SummarizeHead(3).run(new ShardView(shard, null), RequestBudget.UNLIMITED));
     }
 
-    Cardinality merged = Cardinality.merged(summaries, 3, BudgetScope.unlimited());
+    Cardinality merged = SummarizeHead.merge(summaries, 3, BudgetScope.unlimited());
 
     assertThat(merged.seriesByMetric()).containsExactly(new Cardinality.Count("m", 12_000));
     assertThat(merged.valuesByLabel().get(0).value()).isCloseTo(12_000, withinPercentage(10));

@@ -11,7 +11,7 @@ import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.RuleStore;
-import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.state.StoredGroup;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ClusterStore.Proposal;
 import io.rafttsdb.node.shard.ClusterStore.Proposer;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.rules.state.Alert;
 import io.rafttsdb.node.rules.state.GroupStatus;
-import io.rafttsdb.node.rules.state.RuleStore;
+import io.rafttsdb.node.rules.state.Parsed;
 import io.rafttsdb.node.rules.state.StoredAlerts;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.KeyValue;
@@ -83,7 +83,7 @@ final class RuleStateTest {
   /** Groups come and go under new names, as with one for each branch of a repository. */
   @Test
   void aValueIsParsedOnceAndForgottenWithIt() {
-    RuleStore.Parsed<Object> parsed = new RuleStore.Parsed<>(_ -> new Object());
+    Parsed<Object> parsed = new Parsed<>(_ -> new Object());
     KeyValue kept = new KeyValue("kept", "a", 1);
     Object ofKept = parsed.of(kept);
     WeakReference<Object> ofDeleted = new WeakReference<>(parsed.of(new KeyValue("gone", "b", 2)));

@@ -35,25 +35,6 @@ public final class ExpositionParser {
     WRONG
   }
 
-  /** A label in valid UTF-8, which most callers pass on without decoding it. */
-  public static final class Label {
-    final byte[] name;
-    final byte[] value;
-
-    Label(byte[] name, byte[] value) {
-      this.name = name;
-      this.value = value;
-    }
-
-    public String name() {
-      return new String(name, UTF_8);
-    }
-
-    public String value() {
-      return new String(value, UTF_8);
-    }
-  }
-
   public record Exemplar(List<Label> labels, long valueBits, @Nullable Long timestampMs) {}
 
   public record Family(String name, MetricType type, String help, String unit) {

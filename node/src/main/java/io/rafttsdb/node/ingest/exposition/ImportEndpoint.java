@@ -15,7 +15,6 @@ import io.rafttsdb.node.ingest.WriteReply;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Exemplar;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
-import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.storage.model.Labels;

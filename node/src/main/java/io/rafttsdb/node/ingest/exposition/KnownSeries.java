@@ -2,7 +2,6 @@ package io.rafttsdb.node.ingest.exposition;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import java.util.Arrays;
 import java.util.List;
 

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.LabelCache;
 import io.rafttsdb.node.ingest.MessageSink;
-import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoWriter;
 import io.rafttsdb.wire.SeriesMessage;

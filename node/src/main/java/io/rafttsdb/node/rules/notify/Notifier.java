@@ -6,7 +6,7 @@ import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.notify.Notification.Link;
 import io.rafttsdb.node.rules.state.Alert;
-import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.state.StoredGroup;
 import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.Labels;

@@ -1,8 +1,6 @@
 package io.rafttsdb.node.rules.state;
 
 import io.rafttsdb.node.rules.file.RuleGroup;
-import io.rafttsdb.node.rules.state.RuleStore.Parsed;
-import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import io.rafttsdb.storage.api.KeyValue;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -21,7 +21,6 @@ import io.rafttsdb.storage.api.Transaction.Condition;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -30,11 +29,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.WeakHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -60,23 +56,6 @@ public final class RuleStore implements MetricSource {
 
   /** Attempts at a contended change; more than the concurrent writers that occur in practice. */
   private static final int TRIES_MAX = 20;
-
-  /**
-   * What the values of some keys parse to. Cached, since they are read several times a second, for
-   * as long as the storage holds the value.
-   */
-  public static final class Parsed<T> {
-    private final Map<KeyValue, T> known = Collections.synchronizedMap(new WeakHashMap<>());
-    private final Function<KeyValue, T> parser;
-
-    public Parsed(Function<KeyValue, T> parser) {
-      this.parser = parser;
-    }
-
-    public T of(KeyValue value) {
-      return known.computeIfAbsent(value, parser);
-    }
-  }
 
   private record KnownSettings(List<KeyValue> values, RuleSettings read) {}
 
@@ -113,34 +92,6 @@ public final class RuleStore implements MetricSource {
   public RuleStore(ClusterStore store, long memoryBytesMax) {
     this.store = store;
     this.limits = new RuleLimits(memoryBytesMax);
-  }
-
-  /**
-   * A group in the store.
-   *
-   * @param revision the revision of its namespace's value
-   */
-  public record StoredGroup(String tenant, String namespace, RuleGroup group, long revision) {
-    public GroupKey key() {
-      return new GroupKey(tenant, namespace, group.name());
-    }
-
-    /** Holds as long as the group's namespace has not changed. */
-    Condition unchanged() {
-      return new Condition(KeyKind.RULES.key(tenant, namespace), revision);
-    }
-
-    public SlotPlan plan(RuleSettings settings) {
-      return SlotPlan.of(key(), group, settings);
-    }
-
-    public static SortedMap<String, List<RuleGroup>> byNamespace(List<StoredGroup> groups) {
-      SortedMap<String, List<RuleGroup>> namespaces = new TreeMap<>();
-      for (StoredGroup each : groups) {
-        namespaces.computeIfAbsent(each.namespace, _ -> new ArrayList<>()).add(each.group);
-      }
-      return namespaces;
-    }
   }
 
   /** A linearizable read of a tenant's groups, by namespace, then in file order. */

@@ -2,8 +2,6 @@ package io.rafttsdb.node.rules.state;
 
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.ReadyShards;
-import io.rafttsdb.node.rules.state.RuleStore.Parsed;
-import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ClusterStore.Committed;
 import io.rafttsdb.node.shard.SeriesRoutes;

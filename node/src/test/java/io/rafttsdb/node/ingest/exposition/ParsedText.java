@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Entry;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Exemplar;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
-import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Entry;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
-import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testing.Promtool;
