@@ -275,7 +275,7 @@ record DirectoryImport(
     return options.isDryRun && supply instanceof BucketMirror;
   }
 
-  /** With the size of its largest replica. */
+  /** The time range of a step, with the size of its largest replica. */
   private Span spanOf(Step step) throws IOException {
     long largest = 0;
     for (List<SourceBlock> replica : step.replicas()) {

@@ -53,12 +53,12 @@ final class DuplicateCheck {
 
   private static final String UNKNOWN = "can't tell whether series would count twice: ";
 
-  /** Before an option that is to be left out. */
+  /** The prefix of a remedy that says to leave an option out. */
   private static final String WITHOUT = "leave out: ";
 
   private static final int PROBES_MAX = 32;
 
-  /** Of those, the ones whose samples are read. */
+  /** Limit on the probed series whose samples are read. */
   private static final int READ_MAX = 5;
 
   private static final int FOUND_MAX = 10_000;
@@ -90,7 +90,7 @@ final class DuplicateCheck {
   private final CommandConsole console;
   private final LabelRules rules;
 
-  /** What was found, by its remedy. */
+  /** The description of each kind of duplicate that was found, keyed by its remedy. */
   private final Map<String, String> findings = new LinkedHashMap<>();
 
   /** The names like a replica's that live series have too. */

@@ -294,7 +294,7 @@ public final class ImportLosses {
     return lost.isEmpty() && (acceptsLoss || isComplete);
   }
 
-  /** Those that overlap the import. */
+  /** Returns the cluster's lost blocks that overlap the import. */
   private List<LostBlock> lostBlocks() throws IOException, InterruptedException {
     if (imported.isEmpty()) {
       return List.of();

@@ -59,7 +59,7 @@ final class ImportedBackup {
     return description.block(Ulid.parse(String.valueOf(block.getFileName()))).orElseThrow();
   }
 
-  /** All that importing a block may read. */
+  /** Returns the block and those that outrank it, which are all that its import may read. */
   List<Path> withWinners(Path block) {
     return Stream.concat(
             Stream.of(block),

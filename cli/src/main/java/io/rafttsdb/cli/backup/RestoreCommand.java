@@ -351,7 +351,10 @@ public final class RestoreCommand implements Callable<Integer> {
     return totals;
   }
 
-  /** Counted on the machine that the blocks are read on. */
+  /**
+   * Counts the block's samples that other blocks outrank. This machine counts them if it sends the
+   * blocks, and the node otherwise.
+   */
   private long outrankedSamples(
       Chosen chosen, BlockSupply supply, BackupBlock block, boolean isSent, Progress progress)
       throws IOException, InterruptedException {

@@ -189,7 +189,10 @@ public record RetentionCheck(Settings settings, int shards, List<Span> stored, I
         + Instant.ofEpochMilli(filter.keptFromMs(now.toEpochMilli()));
   }
 
-  /** Stored blocks are lost too if the added ones are newer. */
+  /**
+   * Returns the blocks that the size limit would delete. These include stored blocks if the added
+   * ones are newer.
+   */
   Optional<Loss> bySize(List<Span> added) {
     List<Span> newestFirst =
         Stream.concat(stored.stream(), added.stream())

@@ -269,7 +269,9 @@ final class StateRestore {
     }
   }
 
-  /** Under their stored names. */
+  /**
+   * Returns the wanted metadata that the cluster lacks, under the names with which it is stored.
+   */
   private List<MetricMetadata> missingMetadata(String tenant, List<MetricMetadata> wanted)
       throws IOException, InterruptedException {
     String answer =

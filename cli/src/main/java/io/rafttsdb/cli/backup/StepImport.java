@@ -36,7 +36,7 @@ record StepImport(
 
   static final Outcome EMPTY = new Outcome("empty");
 
-  /** For the blocks of other systems, which may have flaws. */
+  /** Imports a step whose blocks come from another system, and so may have flaws. */
   Outcome ofForeign(Step step, Span span) throws IOException, InterruptedException {
     List<Path> paths = step.blocks().stream().map(SourceBlock::path).toList();
     BlockLabels labels = step.first().labels();

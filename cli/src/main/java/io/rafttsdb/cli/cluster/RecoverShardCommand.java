@@ -112,11 +112,11 @@ public final class RecoverShardCommand implements Callable<Integer> {
 
   private int watch(RecoveryState first) throws IOException, InterruptedException {
     RecoveryState state = first;
-    String said = "";
+    String printed = "";
     while (state.is("recovering")) {
-      if (!said.equals(state.text())) { // a survivor with a newer log may take over
-        said = state.text();
-        console.say(said);
+      if (!printed.equals(state.text())) { // a survivor with a newer log may take over
+        printed = state.text();
+        console.say(printed);
       }
       Pause.of(POLL_PAUSE);
       state = ask("GET");

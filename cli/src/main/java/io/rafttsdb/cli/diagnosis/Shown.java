@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** What the commands about all nodes print alike. */
+/** Output that the commands for diagnosis share. */
 final class Shown {
 
   private Shown() {}

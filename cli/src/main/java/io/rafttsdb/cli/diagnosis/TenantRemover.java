@@ -106,7 +106,7 @@ record TenantRemover(ClusterClient cluster, CommandConsole console, String tenan
   private void retry(ClusterClient.Request request, Integer... done)
       throws IOException, InterruptedException {
     Deadline deadline = Deadline.after(RETRY_LIMIT);
-    String said = "";
+    String printed = "";
     while (true) {
       Answer answer = request.send();
       if (List.of(done).contains(answer.statusCode())) {
@@ -116,9 +116,9 @@ record TenantRemover(ClusterClient cluster, CommandConsole console, String tenan
       if (answer.statusCode() != 503 || deadline.isOver()) {
         throw new IOException("says: " + problem + ". To finish the removal, run this again");
       }
-      if (!problem.equals(said)) {
+      if (!problem.equals(printed)) {
         console.say("waiting: " + problem);
-        said = problem;
+        printed = problem;
       }
       Pause.of(RETRY_PAUSE);
     }

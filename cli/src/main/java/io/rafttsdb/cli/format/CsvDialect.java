@@ -49,9 +49,9 @@ record CsvDialect(
     Table table = new Table(',', List.of(), -1);
     String line = start.substring(0, Math.min(start.length(), 6)).replace("\"", "");
     boolean isStated = line.startsWith(SEPARATOR_LINE) && line.length() > SEPARATOR_LINE.length();
-    char said = isStated ? line.charAt(SEPARATOR_LINE.length()) : 0;
+    char stated = isStated ? line.charAt(SEPARATOR_LINE.length()) : 0;
     for (char separator : SEPARATORS) {
-      if (!isStated || separator == said) {
+      if (!isStated || separator == stated) {
         List<List<String>> records = CsvRecords.first(start, separator, SHOWN_RECORDS);
         Table other = new Table(separator, records, headerRowOf(records, options));
         table = other.columns() > table.columns() ? other : table;
@@ -234,9 +234,9 @@ record CsvDialect(
 
     /** Uses the user's decimal mark or infers it from the first values; throws if ambiguous. */
     static CsvNumbers of(List<String> first, char separator, CsvSamples.Options options) {
-      Character said = options.decimalMark();
-      if (said != null) {
-        return new CsvNumbers(said, options.unit());
+      Character stated = options.decimalMark();
+      if (stated != null) {
+        return new CsvNumbers(stated, options.unit());
       }
       String ambiguous = null;
       boolean hasPoint = false;

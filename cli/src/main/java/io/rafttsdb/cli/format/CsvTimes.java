@@ -68,9 +68,9 @@ record CsvTimes(
     String format = options.timeFormat();
     ZoneId zone = Objects.requireNonNullElse(options.zone(), ZoneOffset.UTC);
     if (format != null) {
-      Optional<EpochUnit> said = EpochUnit.of(format);
-      if (said.isPresent()) {
-        return new CsvTimes(said.get(), null, zone, false);
+      Optional<EpochUnit> named = EpochUnit.of(format);
+      if (named.isPresent()) {
+        return new CsvTimes(named.get(), null, zone, false);
       }
       return new CsvTimes(EpochUnit.SECONDS, new DatePattern(format), zone, false);
     }
@@ -135,7 +135,7 @@ record CsvTimes(
   long ms(String text) {
     try {
       if (pattern != null) {
-        return said(pattern.parse(text));
+        return toEpochMs(pattern.parse(text));
       }
       if (NUMBER.matcher(text).matches()) {
         return hasCompactDates ? compactDate(text) : number(text);
@@ -159,7 +159,7 @@ record CsvTimes(
             + " 'M/d/yyyy h:mm a'");
   }
 
-  private long said(TemporalAccessor date) {
+  private long toEpochMs(TemporalAccessor date) {
     return date instanceof ZonedDateTime zoned
         ? zoned.toInstant().toEpochMilli()
         : ms(LocalDateTime.from(date));
@@ -190,12 +190,12 @@ record CsvTimes(
     LocalDateTime local =
         wholeSeconds(date)
             .withNano(Integer.parseInt(fraction + "0".repeat(NANO_DIGITS - fraction.length())));
-    String said = date.group("zone");
-    if (said == null) {
+    String zoneText = date.group("zone");
+    if (zoneText == null) {
       return ms(local);
     }
-    boolean isOffset = said.startsWith("+") || said.startsWith("-");
-    return local.toInstant(isOffset ? ZoneOffset.of(said) : ZoneOffset.UTC).toEpochMilli();
+    boolean isOffset = zoneText.startsWith("+") || zoneText.startsWith("-");
+    return local.toInstant(isOffset ? ZoneOffset.of(zoneText) : ZoneOffset.UTC).toEpochMilli();
   }
 
   private static LocalDateTime wholeSeconds(Matcher date) {

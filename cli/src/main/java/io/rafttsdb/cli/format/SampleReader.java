@@ -269,9 +269,10 @@ public interface SampleReader {
             if (parser.exemplar() != null) {
               report.leaveOut("exemplars that are left out because blocks can't hold them");
             }
-            Long said = parser.timestampMs();
-            timeless += said == null ? 1 : 0;
-            sink.take(changes.on(source), said == null ? defaultMs : said, parser.valueBits());
+            Long statedMs = parser.timestampMs();
+            timeless += statedMs == null ? 1 : 0;
+            sink.take(
+                changes.on(source), statedMs == null ? defaultMs : statedMs, parser.valueBits());
           }
           case FAMILY -> report.family(parser.family());
           case WRONG -> report.wrong(parser.problem());

@@ -110,7 +110,7 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
           "note: skipped " + file + ": apply reads .yml and .yaml files, but no kustomization");
     }
     long startNanos = System.nanoTime();
-    String said = "";
+    String printed = "";
     while (true) {
       try {
         return apply(name, files);
@@ -121,9 +121,9 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
           throw e;
         }
         String line = "waiting: " + cluster.client().url() + " " + CommandErrors.text(e);
-        if (!line.equals(said)) {
+        if (!line.equals(printed)) {
           console.say(line);
-          said = line;
+          printed = line;
         }
         Pause.of(RETRY_PAUSE);
       }

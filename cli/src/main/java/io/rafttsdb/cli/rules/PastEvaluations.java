@@ -33,7 +33,7 @@ final class PastEvaluations {
 
   private static final int STEPS_MAX = 1_000;
 
-  /** Of one answer, all of which are in memory. */
+  /** The number of points to aim for in one answer, which is held in memory as a whole. */
   private static final int POINTS_TARGET = 200_000;
 
   /** These mean the evaluation's own time only in a query of one step. */

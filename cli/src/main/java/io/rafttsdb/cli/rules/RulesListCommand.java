@@ -96,7 +96,7 @@ final class RulesListCommand implements Callable<Integer>, ClusterOptions.ActsAs
         : Humanize.duration(Duration.between(last, InstantSource.system().instant())) + " ago";
   }
 
-  /** The group's own trouble comes first. */
+  /** Describes the health of a group. An error of the group comes before those of its rules. */
   static String health(Group group) {
     String reason = group.lastError;
     if (reason == null) {

@@ -137,7 +137,9 @@ record TenantsReached(
         .with("end", end);
   }
 
-  /** The node has accepted the selector already. */
+  /**
+   * Adds the tenant's matcher to the selector. Parsing can't fail, since the node has accepted it.
+   */
   private String narrowed(String label, String tenant) {
     VectorSelector parsed = (VectorSelector) new PromQl(QueryLimits.DEFAULT).parse(selector);
     List<Matcher> matchers = new ArrayList<>(parsed.matchers());

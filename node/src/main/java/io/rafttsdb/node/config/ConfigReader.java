@@ -110,9 +110,9 @@ public final class ConfigReader {
       throw wrong(own.origin().description(), LEADER_LEASE, "no longer exists; remove it", null);
     }
     new ConfigFile.KnownKeys(reference).check("", own.root());
-    Config said = flags(flags).withFallback(own);
-    refuseTypographicQuotes(said);
-    ConfigReader reader = new ConfigReader(said.withFallback(reference).getConfig(ROOT));
+    Config given = flags(flags).withFallback(own);
+    refuseTypographicQuotes(given);
+    ConfigReader reader = new ConfigReader(given.withFallback(reference).getConfig(ROOT));
     refuseAmbiguousPaths(reader.config, Path.of(""));
     Optional.ofNullable(reader.optional("storage.retention-time", text -> text))
         .flatMap(PrometheusDuration::adviceOnMinutes)

@@ -41,13 +41,16 @@ public final class LabelCache {
   /** Positions must fit into an int. */
   private static final long BYTES_MAX = 1L << 30;
 
-  /** No two entries begin in one stretch of this many bytes, which so has room for a successor. */
+  /**
+   * Entries begin at least this many bytes apart, so a page needs only one successor slot for each
+   * such stretch.
+   */
   private static final int ENTRY_BYTES_MIN = 64;
 
   private static final int PAGE_SUCCESSORS = PAGE_BYTES / ENTRY_BYTES_MIN;
   private static final int PAGE_MEMORY_BYTES = PAGE_BYTES + Integer.BYTES * PAGE_SUCCESSORS;
 
-  /** The table of hashes gets one in so many bytes of the limit, at most. */
+  /** The hash table takes at most the memory limit divided by this. */
   private static final int TABLE_SHARE = 4;
 
   private static final int SLOTS_FIRST = 64;
@@ -75,7 +78,10 @@ public final class LabelCache {
       this.mark = mark;
     }
 
-    /** The caller adds all that labels depend on beside their text, in an unambiguous form. */
+    /**
+     * Begins a scope. The caller must append, unambiguously, everything besides the text that the
+     * labels depend on.
+     */
     public ProtoWriter beginScope() {
       ProtoWriter scope = new ProtoWriter();
       scope.varint(mark);
@@ -97,7 +103,7 @@ public final class LabelCache {
     return current.get().bytes();
   }
 
-  /** For one request. */
+  /** Returns a cursor for the series of one request. */
   public Cursor cursor() {
     Generation present = current.get();
     if (present.hasMissedTooOften()) {
@@ -109,7 +115,7 @@ public final class LabelCache {
   /** Looks up the series of one request in their order. For one thread. */
   public final class Cursor {
 
-    // It holds only the number, so that a slow request does not keep a discarded generation alive.
+    // Only the generation's number, so that a slow request can't keep a discarded one alive.
     private long generation;
     private int last = NONE;
 
@@ -149,7 +155,10 @@ public final class LabelCache {
       }
     }
 
-    /** Has the labels that were last found, from {@link #start} to {@link #end}. Read-only. */
+    /**
+     * The array that holds the labels that were last found, from {@link #start} to {@link #end}.
+     * Read-only.
+     */
     public byte[] bytes() {
       return bytes;
     }
@@ -208,7 +217,9 @@ public final class LabelCache {
   private static final class Page {
     final byte[] bytes = new byte[PAGE_BYTES];
 
-    /** Written without a lock, which is harmless since they are only guesses. */
+    /**
+     * The entry that was asked for after each entry. These are only hints, so they need no lock.
+     */
     final int[] successors = new int[PAGE_SUCCESSORS];
   }
 

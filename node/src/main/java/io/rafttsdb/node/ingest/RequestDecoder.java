@@ -65,7 +65,7 @@ final class RequestDecoder {
   /** Limit on the memory of a slice. Only tiny histograms reach it before an entry is full. */
   static final int SLICE_MEMORY_MAX = 48 << 20;
 
-  /** A larger batch, made for one large request, is not kept. */
+  /** A batch builder that has grown beyond this many samples is discarded instead of reused. */
   private static final int KEPT_SAMPLES_MAX = 1 << 16;
 
   /**
@@ -74,15 +74,16 @@ final class RequestDecoder {
   private static final int AHEAD = 32;
 
   /**
-   * Refs without a series that are passed over for those. In the child of a split, they are its
-   * siblings'.
+   * Limit on the unused refs that one prefetch skips. The child of a split has many, because their
+   * series went to its siblings.
    */
   private static final int GAPS_MAX = 16 * AHEAD;
 
+  /** How the rows of a batch identify their series. */
   enum Naming {
-    /** By their refs, which may be dropped before the batch is applied. */
+    /** By ref. This is short, but the series may leave the Head before the batch is applied. */
     BY_REF,
-    /** By their labels, which is always right. */
+    /** By labels. This stays valid whatever happens to the Head. */
     BY_LABELS
   }
 
@@ -112,9 +113,9 @@ final class RequestDecoder {
       @Nullable SampleOrigins origins) {}
 
   /**
-   * What a slice may take.
+   * The limits on the memory and the new series of a slice.
    *
-   * @param budget is charged for the slice, which stays charged
+   * @param budget is charged for the slice's memory, which the decoder does not release
    */
   record Allowance(RequestBudget budget, Admission admission) {
     static final Allowance UNLIMITED =
@@ -172,10 +173,16 @@ final class RequestDecoder {
    */
   private long expectedRef = SampleBatch.NO_REF;
 
-  /** Whether the last series had sources, so that the next will need their claims. */
+  /**
+   * Whether the last series had a {@link SampleSource}. If so, the claims of the next are
+   * prefetched.
+   */
   private boolean hasSources;
 
-  /** Otherwise {@link #hashes} has only those that the cache is asked for. */
+  /**
+   * Whether {@link #hashes} is valid for all prefetched series. If not, it is valid only for those
+   * that must be looked up in the cache.
+   */
   private boolean areAllHashed;
 
   /** Keeps the prefetching reads from being optimized away. */
@@ -187,19 +194,19 @@ final class RequestDecoder {
   private int labelsEnd;
   private long labelsHash;
 
-  // No RowState, since storing a reference for each sample costs a write barrier.
+  // These two encode a RowState, since storing a reference for each sample costs a write barrier.
   private boolean isBegun;
   private boolean isOpen;
 
   /**
-   * Whether the series has no sample in order yet, so that a current one needs room in the Head.
+   * Whether the series has no in-order sample yet, so that its first one needs room in the Head.
    */
   private boolean needsRoom;
 
-  /** Whether the Head has refused it that room. Its late samples are still stored. */
+  /** Whether the Head has refused the series that room. Its late samples are still stored. */
   private boolean lacksRoom;
 
-  /** Its labels, if the row names it by them. */
+  /** The labels of the series if the row identifies it by labels; otherwise null. */
   private @Nullable Labels newLabels;
 
   private boolean hasLateSample;
@@ -208,16 +215,16 @@ final class RequestDecoder {
   private long exemplarMs;
   private boolean isSorted;
 
-  /** Its ref, if the row names it by that. */
+  /** The ref of the series if the row identifies it by ref; otherwise {@code NO_REF}. */
   private long ref;
 
-  /** Its HA sender, if it has the replica label. */
+  /** The HA sender of the series; null if it lacks the replica label. */
   private @Nullable Sender sender;
 
-  /** Its ref from the cache or the storage; -1 before the lookup. */
+  /** The ref of the series according to the cache or the storage; -1 before the lookup. */
   private long knownRef;
 
-  /** Whether the storage was asked for it to judge a duplicate. */
+  /** Whether the duplicate check has already looked the series up in the storage. */
   private boolean isLookedUp;
 
   /** The histogram being decoded; null for any other item. */
@@ -232,15 +239,19 @@ final class RequestDecoder {
   /** Whether this row makes its sender the owner of the series. */
   private boolean isTakingOver;
 
-  /** Whether the sample that was judged last is refused if it is dropped. */
+  /**
+   * Whether dropping the last checked sample loses data, so that it must be reported as refused.
+   */
   private boolean isRefusable;
 
-  /** Why its samples are refused, if its row is {@link RowState#BAD} or it lacks room. */
+  /**
+   * Why the samples of the series are refused, if its row is {@link RowState#BAD} or it lacks room.
+   */
   private String badReason = "";
 
   private RefusalReason badKind = RefusalReason.INVALID;
 
-  /** The line about that in the response; cleared once reported. */
+  /** The line of the response that gives {@link #badReason}; null once it is reported. */
   private @Nullable String badMessage;
 
   /** A metadata entry of the request that the storage already has. */
@@ -252,7 +263,9 @@ final class RequestDecoder {
     this.claims = claims;
   }
 
-  /** This decoder, or a new one if it holds on to a large request. */
+  /**
+   * Returns this decoder for reuse, or a new one if this one's buffer holds on to a large request.
+   */
   RequestDecoder recycled() {
     return buffer.isSpent() ? new RequestDecoder(cache, haFilter, claims) : this;
   }
@@ -274,7 +287,7 @@ final class RequestDecoder {
       Allowance allowance)
       throws BadRequest {
     boolean takesStarts = takesStarts(storage);
-    SenderReader of = new SenderReader(storage.settings(), haFilter);
+    SenderReader reader = new SenderReader(storage.settings(), haFilter);
     long minMs = oldestMs(storage, maxMs);
     Context context =
         new Context(
@@ -289,8 +302,8 @@ final class RequestDecoder {
             refusals,
             takesStarts,
             storage.clusterVersion() >= ClusterVersions.LATE_SAMPLES,
-            of,
-            new LabelComparison(of),
+            reader,
+            new LabelComparison(reader),
             piece,
             new BudgetMeter(allowance.budget),
             allowance.admission,
@@ -333,7 +346,7 @@ final class RequestDecoder {
     return built;
   }
 
-  /** Where the next slice begins, or null. */
+  /** Decodes one slice. Returns where the next begins, or null if the request ends here. */
   private RequestBody.@Nullable Place decode(int length, Context context)
       throws MalformedMessage, BadRequest {
     repeatedMetadata = null;
@@ -404,21 +417,21 @@ final class RequestDecoder {
         (plain, length) -> new PodRewriter(pairs, plain, origins, budget).rewrite(length));
   }
 
-  /** The settings name the replica label, which routing ignores. */
+  /** Splits a request by shard. Routing ignores the replica label that the settings name. */
   List<RequestSplitter.ShardMessage> split(
       RequestBody body,
       RequestSplitter.Destinations to,
       @Nullable Settings settings,
       RequestBudget budget)
       throws BadRequest {
-    SenderReader of = new SenderReader(settings, haFilter);
+    SenderReader reader = new SenderReader(settings, haFilter);
     return buffer.read(
         body,
         budget,
         (plain, length) ->
             body.wantsPositions()
-                ? splitter.splitWithOrigins(plain, length, to, of, budget)
-                : splitter.split(plain, length, to, of, budget));
+                ? splitter.splitWithOrigins(plain, length, to, reader, budget)
+                : splitter.split(plain, length, to, reader, budget));
   }
 
   /**
@@ -728,8 +741,10 @@ final class RequestDecoder {
   }
 
   /**
-   * Another shard of a Prometheus is no replica, so its sample is lost and no duplicate. Their
-   * series are the same only if ha_replica_label removes the pod's name, and before the switch.
+   * Returns the owner of the current series if it is another shard of the sender's Prometheus.
+   * Shards are not replicas, so a sample that is dropped for such an owner is lost. Two shards
+   * write the same series only if ha_replica_label removes the pod's name, and only before {@link
+   * DistinctSources} is switched on.
    */
   private @Nullable HaSender ownerOfOtherShard(HaSender own, long timestampMs, Context context) {
     OperatorPairs pairs = context.senders.pairs();
@@ -740,7 +755,7 @@ final class RequestDecoder {
     return owner != null && OperatorPairs.areShards(owner.name(), own.name()) ? owner : null;
   }
 
-  /** For a sample that was just dropped. */
+  /** Reports the sample that was just dropped as refused, unless it is a true duplicate. */
   private boolean refuseIfLost(long timestampMs, Context context) throws MalformedMessage {
     return isRefusable
         && !isDerived
@@ -796,7 +811,10 @@ final class RequestDecoder {
     return true;
   }
 
-  /** The owner's deltas need not count the same events, so another replica's are no duplicates. */
+  /**
+   * Refuses a delta from a replica that does not own the series. It is not a duplicate, because the
+   * owner's deltas need not count the same events.
+   */
   private boolean refuseIfDelta(long timestampMs, Context context) throws MalformedMessage {
     if (!ReplicaDeltas.isDelta(message, labelsStart, labelsEnd)) {
       return false;
@@ -806,7 +824,10 @@ final class RequestDecoder {
     return true;
   }
 
-  /** See {@link PodRewriter#ENDS}. The marker was not sent, so the answer does not count it. */
+  /**
+   * Ends the series with a stale marker, as {@link PodRewriter#ENDS} asks. The client did not send
+   * that marker, so the answer does not count it.
+   */
   private void endAtSwitch(long timestampMs, Context context) throws MalformedMessage, BadRequest {
     DistinctSources distinct = context.senders.pairs().distinct();
     if (!distinct.endsEarlierSeriesAt(timestampMs)
@@ -869,9 +890,9 @@ final class RequestDecoder {
   /**
    * Whether to add a zero sample at the start time. Most samples carry one, so it is skipped if the
    * series already has samples from that time on: apply would ignore it anyway. So only a series'
-   * first samples cost anything, 9 bytes each. The last word is apply's: two requests in flight may
-   * begin the same series, and a series may disappear before apply. The zero is never moved closer
-   * to the first value, which would invent a time.
+   * first samples cost anything, 9 bytes each. Apply makes the final decision, because two requests
+   * in flight may begin the same series, and a series may disappear before apply. The zero is never
+   * moved closer to the first value, which would invent a time.
    */
   private boolean needsStartSample(long startMs, long timestampMs, Context context) {
     if (startMs <= 0 || startMs >= timestampMs || !context.takesStarts) {
@@ -883,7 +904,10 @@ final class RequestDecoder {
     return isNew;
   }
 
-  /** After a zero, a renamed counter would add all that its old series has counted once more. */
+  /**
+   * Whether the counter began under its old labels, before {@link DistinctSources} was switched on.
+   * It then gets no zero, which would make queries count its earlier increase twice.
+   */
   private boolean wasCountedBeforeSwitch(long startMs, long timestampMs, Context context) {
     DistinctSources distinct = context.senders.pairs().distinct();
     return sender != null
@@ -1054,7 +1078,10 @@ final class RequestDecoder {
     }
   }
 
-  /** Only a current sample needs the admission of a new series. */
+  /**
+   * Reserves bytes in the row of the series, and begins the row if necessary. A new series must be
+   * admitted to the Head only for a sample that is not late.
+   */
   private boolean reserveInRow(int more, boolean isCurrent, Context context)
       throws MalformedMessage, BadRequest {
     if (!isBegun) {
@@ -1069,7 +1096,10 @@ final class RequestDecoder {
     return isOpen && !(needsRoom && isCurrent && !admit(context)) && hasRoom(more, context);
   }
 
-  /** Called at the first sample, so that a series without samples leaves no trace. */
+  /**
+   * Begins the row of the series. This waits for its first sample, so that a series without samples
+   * gets no row.
+   */
   private RowState begin(int more, boolean isCurrent, Context context)
       throws MalformedMessage, BadRequest {
     if (context.naming == Naming.BY_REF) {

@@ -30,9 +30,9 @@ import java.util.function.Function;
  * forwards it to the leader's HTTP port. Writes are idempotent, so one whose outcome is unknown is
  * repeated.
  *
- * <p>A write ends with the first {@link Step.Answer}. Until then, each step either asks a member,
- * of which a search has only so many, or follows a change of the leader. After the deadline nothing
- * is appended, forwarded or waited for. Thread-safe.
+ * <p>A write ends with the first {@link Step.Answer}. Until then, each step either asks another
+ * member or follows a change of the leader. A search asks a bounded number of members. After the
+ * deadline nothing is appended, forwarded or waited for. Thread-safe.
  */
 final class ShardDelivery {
 
@@ -94,7 +94,7 @@ final class ShardDelivery {
     /** Send it to the next member of a search. */
     record Forward(LeaderSearch search) implements Step {}
 
-    /** Go on, but some of its samples may be stored by now. */
+    /** Continue with {@code next}, and remember that some of the samples may be stored already. */
     record Repeat(Step next) implements Step {}
   }
 
@@ -126,7 +126,9 @@ final class ShardDelivery {
     return run(write, new Step.Begin());
   }
 
-  /** Goes on with a write that the caller has forwarded. */
+  /**
+   * Awaits a write that the caller has forwarded, and continues its delivery if that has failed.
+   */
   WriteReply finish(LeaderForwarder.Forwarded sent, Write write) throws InterruptedException {
     return run(write, await(write, sent));
   }
@@ -259,13 +261,19 @@ final class ShardDelivery {
     }
   }
 
-  /** After a member has turned the write away, perhaps because it has handed over to this node. */
+  /**
+   * Chooses the step after a member has not taken the write. That member may have handed the
+   * leadership over to this node.
+   */
   private Step searchOn(Write write, LeaderSearch search) {
     boolean leads = table.current().replica(write.shard).filter(ShardReplica::isLeader).isPresent();
     return leads ? new Step.Begin() : new Step.Forward(search);
   }
 
-  /** After a search in vain: whether the local replica learns of a leader that it has missed. */
+  /**
+   * Waits after a search has found no leader. Returns whether the local replica has learned of a
+   * leader that the search missed.
+   */
   private boolean awaitLeader(Write write, LeaderSearch search) throws InterruptedException {
     ShardReplica replica = table.current().replica(write.shard).orElse(null);
     if (replica == null || System.nanoTime() - write.deadlineNanos >= 0) {

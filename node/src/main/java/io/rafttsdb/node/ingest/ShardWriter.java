@@ -402,12 +402,13 @@ public final class ShardWriter {
   }
 
   /**
-   * For a write that reached its leader unsplit, or from a node that did not know of the switch.
+   * Passes a write through the {@link PodRewriter} on its leader. That is needed if the write
+   * arrived unsplit, or from a node that did not know yet that distinct sources are switched on.
    */
   @SuppressWarnings("ReferenceEquality") // a constant that stands for no budget
   private WriteReply rewritePodsAndWrite(Write write, Settings settings)
       throws InterruptedException {
-    if (write.budget() != RequestBudget.UNLIMITED) { // whoever holds memory must not wait for more
+    if (write.budget() != RequestBudget.UNLIMITED) { // to wait while holding memory may deadlock
       return writePods(write, settings, () -> {});
     }
     String rules = write.isForwarded() ? KnownSettings.rules(table.current()) : write.rules();
@@ -478,8 +479,8 @@ public final class ShardWriter {
   }
 
   /**
-   * Answers a request that no series is left of. No leader sees it, so this node makes sure itself
-   * that the rules that dropped them still hold.
+   * Answers a request whose series were all dropped by relabeling. No leader sees such a request,
+   * so this node confirms itself that its rules are still the current ones.
    */
   private static WriteReply nothingLeft(ShardMap shards, String rules) throws InterruptedException {
     if (rules.isEmpty()) {
@@ -519,7 +520,7 @@ public final class ShardWriter {
     if (known != null && known.applies(parsed, labelBytesMax)) {
       return known;
     }
-    if (rewriters.size() >= REWRITERS_MAX) { // users may have gone
+    if (rewriters.size() >= REWRITERS_MAX) { // evicts those of users who no longer exist
       rewriters.values().forEach(LabelRewriter::forget);
       rewriters.clear();
     }
@@ -579,7 +580,10 @@ public final class ShardWriter {
     }
   }
 
-  /** Runs one write on this thread, and each other that needs one on its own. */
+  /**
+   * Runs the writes concurrently: one on this thread, and each other that needs a thread on a new
+   * one.
+   */
   static List<WriteReply> concurrently(List<Callable<WriteReply>> writes)
       throws InterruptedException {
     List<FutureTask<WriteReply>> tasks = writes.stream().map(FutureTask::new).toList();
@@ -629,8 +633,8 @@ public final class ShardWriter {
   }
 
   /**
-   * For a tenant's request that a follower has passed on undecoded, which saves compressing it
-   * again.
+   * Adds the tenant's label on the leader. A follower forwards such a request undecoded, which
+   * saves compressing it again.
    */
   private WriteReply labelAndWrite(Write write, TenantSettings tenants)
       throws InterruptedException {

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * {@code POST /api/v1/write}: remote write 1.0 and 2.0 on any node. A 1.0 request is appended to
  * the log if this node is the leader, and otherwise forwarded to the leader undecoded; with several
- * shards it is split first. A 2.0 request is transcoded to 1.0. What turns out too long for one
- * message becomes a {@link LargeWrite}.
+ * shards it is split first. A 2.0 request is transcoded to 1.0. A request that turns out too long
+ * for one message becomes a {@link LargeWrite}.
  *
  * <p>204: all stored. 400: some refused, everything else stored. 413, 415: nothing stored, don't
  * retry. 503 with Retry-After: nothing known to be stored; the same request may be sent again.
@@ -49,7 +49,10 @@ public final class WriteEndpoint {
   static final String PATH = "/api/v1/write";
   static final String PROTOBUF = "application/x-protobuf";
 
-  /** The specification asks for the first; HTTP libraries choose the others for protobuf. */
+  /**
+   * The specification asks for the first of these types. HTTP libraries send the others for
+   * protobuf.
+   */
   private static final Set<String> MEDIA_TYPES =
       Set.of(
           PROTOBUF,
@@ -68,17 +71,23 @@ public final class WriteEndpoint {
    */
   static final Duration DEADLINE = Duration.ofSeconds(12);
 
-  /** Reserved per byte of a 2.0 request, whose labels are repeated in each series of 1.0. */
+  /**
+   * Bytes of memory reserved for each byte of a 2.0 request. It grows in transcoding, because 1.0
+   * repeats the labels in each series.
+   */
   private static final int VERSION_2_FACTOR = 16;
 
   private static final int VERSION_2_BYTES_MIN = 64 << 10;
 
-  /** The request and its message at their limits; more is charged as needed. */
+  /**
+   * The most that is reserved in advance: a 2.0 request and its 1.0 message, both at their limits.
+   * More is charged as needed.
+   */
   private static final int VERSION_2_BYTES_MAX = 2 * MessageSink.MESSAGE_BYTES_MAX;
 
   /**
-   * A longer request might outgrow a message with its tenant's label, which only its first node can
-   * handle.
+   * The longest request that is forwarded without its tenant's label. A longer one might no longer
+   * fit into a message once the label is added, and only the node that received it can divide it.
    */
   private static final int UNLABELED_BYTES_MAX = 1 << 20;
 
@@ -237,7 +246,7 @@ public final class WriteEndpoint {
     if (!body.isTooLong()) {
       WriteReply reply =
           writer.writeRequest(body.sentBy(request.client()), request.userLabel(), deadlineNanos());
-      if (!reply.isTooLong()) { // relabeling may lengthen it
+      if (!reply.isTooLong()) { // relabeling may have made it too long
         return reply;
       }
     }

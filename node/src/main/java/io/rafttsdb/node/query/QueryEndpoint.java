@@ -87,7 +87,10 @@ record QueryEndpoint(
       return startMs + step * stepMs;
     }
 
-    /** With the cluster's settings, which are known once the read has waited for the log. */
+    /**
+     * Returns this query with the limits of the cluster's settings, which are known only once the
+     * read has waited for the log.
+     */
     Query settled(Duration subqueryStep, SampleQuota quota) {
       QueryLimits limits = within.withSubqueryStep(subqueryStep).withAtMost(quota.max());
       return new Query(text, expr, startMs, endMs, stepMs, limits, label);
@@ -315,7 +318,10 @@ record QueryEndpoint(
     }
   }
 
-  /** A declined query bypasses the cache, whose sums were rounded in another order. */
+  /**
+   * Pushes the query down to the shards. If that is declined, the query bypasses the cache, because
+   * the cached sums were added in another order and so are rounded differently.
+   */
   private RangeCache.Answer evaluateInShards(
       Query query, boolean isCached, Read read, Querier series) {
     return pushDown
@@ -352,7 +358,10 @@ record QueryEndpoint(
         : RangeCache.Answer.of(evaluation.of(query.startMs, query.endMs));
   }
 
-  /** The engine says it in Prometheus's words, which name neither the flag nor its value. */
+  /**
+   * Adds the limit that was reached to the engine's error. That has Prometheus's wording, which
+   * names neither the flag nor its value.
+   */
   private ApiError withSamplesLimit(QueryLimitExceeded e, SampleQuota quota) {
     String message = String.valueOf(e.getMessage());
     long ofNode = reads.limits().samplesMax();

@@ -52,22 +52,27 @@ import org.slf4j.LoggerFactory;
 final class GroupEvaluation {
   private static final Logger log = LoggerFactory.getLogger(GroupEvaluation.class);
 
-  /** An entry of a map from labels to a time, without the labels' bytes. */
+  /** The size of an entry in a map from labels to a time, without the labels' bytes. */
   private static final long RESTORED_BYTES = 128;
 
-  /** If so few alerts find no memory, their rule fails. */
+  /**
+   * A rule that lacks memory is tried again with less room for alerts. Below this size it fails.
+   */
   private static final long ALERT_ROOM_MIN = 64 << 10;
 
   /** How long an alert may go unevaluated and still keep its time when its group moves here. */
   private static final Duration RESTORED_WITHIN = Duration.ofHours(1);
 
-  /** The key of the restored start of alerts that were only counted, and so left no series. */
+  /**
+   * The key under which the start time of omitted alerts is restored. They were only counted, and
+   * so have no series of their own.
+   */
   private static final Labels OMITTED = Labels.of(Alert.OMITTED_LABEL, "true");
 
   /** What a slot does with a rule. */
   enum Step {
     EVALUATE,
-    /** The results of the recording rule are only there for the later rules. */
+    /** The recording rule runs and later rules see its results, but they are not stored. */
     WITHHOLD,
     /** The rule's query does not run. It records nothing, or its alerts go on as they are. */
     SKIP
@@ -193,8 +198,8 @@ final class GroupEvaluation {
   }
 
   /**
-   * For a slot whose samples are missing, before {@link #continueAlerts}. Its evaluation may have
-   * resolved some of the group's {@code present} alerts, and then their stale markers are missing.
+   * Adds the stale markers of those {@code present} alerts that were resolved in a slot whose
+   * samples are missing. Call it before {@link #continueAlerts}.
    */
   void endResolved(List<Alert> present, long previousSlotMs) throws ApiError {
     Map<Output, List<Alert>> resolved =
@@ -209,9 +214,9 @@ final class GroupEvaluation {
   }
 
   /**
-   * For a slot that the group has missed, before {@link #evaluate}. Its alerts stayed as they were,
-   * so their series go on from the slot before. A series that has a sample of this slot, or has
-   * ended meanwhile, is left alone.
+   * Continues the alerts' series from the previous slot through a slot that the group has missed,
+   * since its alerts stayed as they were. Call it before {@link #evaluate}. A series that has a
+   * sample of this slot, or has ended meanwhile, is left alone.
    */
   void continueAlerts(long previousMs) throws ApiError {
     Set<String> names = new HashSet<>();
@@ -266,7 +271,10 @@ final class GroupEvaluation {
     return bits;
   }
 
-  /** Stale markers are not worth the slot: without them, series end after the lookback. */
+  /**
+   * Marks the series that have disappeared as stale. The slot does not fail for lack of these
+   * markers, since series also end after the lookback.
+   */
   private void markStale(Output output, Map<Output, List<Alert>> before) throws ApiError {
     try {
       for (Alert each : before.getOrDefault(output, List.of())) {

@@ -61,9 +61,10 @@ final class GroupEvaluator {
   private static final Duration DELAY_MAX = Duration.ofSeconds(10);
 
   /**
-   * A tenant's groups with more alerts run one at a time, since each may need most of its memory.
+   * A group is large if its alerts take at least this much memory. A tenant's large groups run one
+   * at a time, since each may need most of the tenant's memory.
    */
-  private static final long STORM_BYTES = 8 << 20;
+  private static final long LARGE_GROUP_BYTES = 8 << 20;
 
   /** After alerts did not fit into the store, their room leaves this margin. */
   private static final double ROOM_MARGIN = 0.9;
@@ -91,7 +92,8 @@ final class GroupEvaluator {
   private final Notifier notifier;
   private final Backlog backlog;
   private final OutageWatch outages;
-  private final PerTenant<Semaphore> storms = new PerTenant<>(() -> new Semaphore(1, true));
+  private final PerTenant<Semaphore> largeGroupPermits =
+      new PerTenant<>(() -> new Semaphore(1, true));
   private final Map<GroupKey, Memory> memories = new ConcurrentHashMap<>();
 
   GroupEvaluator(RuleContext context, Notifier notifier, Backlog backlog, OutageWatch outages) {
@@ -130,15 +132,15 @@ final class GroupEvaluator {
       caughtUp(group.key());
       return false;
     }
-    if (state.alerts(group.key()).parsedBytes() < STORM_BYTES) {
+    if (state.alerts(group.key()).parsedBytes() < LARGE_GROUP_BYTES) {
       return attempt(group, assignment, nowMs);
     }
-    try (PerTenant<Semaphore>.Lease storm = storms.lease(group.tenant())) {
-      storm.limiter().acquire();
+    try (PerTenant<Semaphore>.Lease permit = largeGroupPermits.lease(group.tenant())) {
+      permit.limiter().acquire();
       try {
         return attempt(group, assignment, context.clock().millis());
       } finally {
-        storm.limiter().release();
+        permit.limiter().release();
       }
     }
   }

@@ -243,10 +243,10 @@ public final class NodeAuthority {
     command.addAll(more);
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     process.getOutputStream().close();
-    String said = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
     int code = process.waitFor();
     if (code != 0) {
-      throw new IOException("keytool failed with exit code " + code + ": " + said);
+      throw new IOException("keytool failed with exit code " + code + ": " + output);
     }
   }
 

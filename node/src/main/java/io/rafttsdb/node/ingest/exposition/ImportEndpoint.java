@@ -199,7 +199,7 @@ public final class ImportEndpoint {
         throws IOException, MessageSink.Stopped, InterruptedException {
       WriteMessage out = sink.builder(budget);
       SeriesLabels series = new SeriesLabels(cache, extra, budget);
-      Long plausibleMs = null; // the last such time, which most lines repeat
+      Long plausibleMs = null; // the last timestamp that passed the check of its unit
       for (var entry = parser.next(series); entry != null; entry = parser.next(series)) {
         switch (entry) {
           case SAMPLE -> {
