@@ -1,83 +1,90 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.check.ScrubRounds;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.schedule.Pace;
-import io.rafttsdb.raft.schedule.PeriodicTask;
+import io.rafttsdb.raft.schedule.ReplicaLoops;
+import io.rafttsdb.raft.schedule.Rounds;
 import io.rafttsdb.storage.BlockWork;
+import io.rafttsdb.storage.Shard;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 
-/**
- * The threads that plan, build, repair and scrub a replica's blocks, and who wakes whom.
- * Thread-safe.
- */
+/** The threads that plan, build, repair and scrub a replica's blocks. Thread-safe. */
 final class BlockTasks {
 
   private static final Duration BLOCKS_PAUSE = Duration.ofMillis(500);
 
-  /** Samples and time make cuts and drops due, and wake nobody. */
+  /**
+   * Shorter than other rests, since new samples and the passing of time make cuts and drops due
+   * without a signal.
+   */
   private static final Duration LEADER_REST_PAUSE = Duration.ofSeconds(2);
 
   /** How often to look whether a scrub is due. */
   private static final Duration SCRUB_PAUSE = Duration.ofMinutes(10);
 
-  private final LoadedReplica prepared;
+  private final Shard storage;
   private final LeaderDuties leaderDuties;
   private final BooleanSupplier isLeader;
-  private final List<PeriodicTask> keeping;
-  private final PeriodicTask scrubbing;
-  private final PeriodicTask leading;
+  private final ReplicaSignals signals;
+  private final ReplicaLoops loops;
+  private final List<Rounds> all;
 
-  BlockTasks(LoadedReplica prepared, LeaderDuties leaderDuties, BooleanSupplier isLeader) {
-    this.prepared = prepared;
+  BlockTasks(
+      Shard storage,
+      ScrubRounds scrub,
+      LeaderDuties leaderDuties,
+      BooleanSupplier isLeader,
+      ReplicaSignals signals,
+      ReplicaLoops loops) {
+    this.storage = storage;
     this.leaderDuties = leaderDuties;
     this.isLeader = isLeader;
-    BlockWork blocks = prepared.storage.blocks();
-    this.keeping =
+    this.signals = signals;
+    this.loops = loops;
+    BlockWork blocks = storage.blocks();
+    this.all =
         List.of(
-            keeper("cut-blocks", blocks::keepCuts),
-            keeper("merge-blocks", blocks::keepMerges),
-            keeper("repair-blocks", blocks::repair));
-    this.scrubbing = prepared.task("scrub", SCRUB_PAUSE, this::scrub);
-    this.leading = prepared.task("leader", BLOCKS_PAUSE, this::leaderRestPause, this::leaderRound);
-    blocks.watchReads(() -> keeping.forEach(PeriodicTask::wake));
+            keeper("cut-blocks", signals.cuts, blocks::keepCuts),
+            keeper("merge-blocks", signals.merges, blocks::keepMerges),
+            keeper("repair-blocks", signals.repairs, blocks::repair),
+            loops.paced(
+                "scrub",
+                signals.scrub,
+                SCRUB_PAUSE,
+                () -> SCRUB_PAUSE,
+                () -> wakeKeepersIf(scrub.step())),
+            loops.paced(
+                "leader",
+                signals.leaderDuties,
+                BLOCKS_PAUSE,
+                this::leaderRestPause,
+                this::leaderRound));
+    blocks.watchReads(signals::blocksChanged);
   }
 
-  /** In the order in which a stop interrupts them. */
-  Stream<PeriodicTask> all() {
-    return Stream.concat(keeping.stream(), Stream.of(scrubbing, leading));
+  /** The loops, in the order in which a stop interrupts them. */
+  List<Rounds> all() {
+    return all;
   }
 
-  void endRest() {
-    keeping.forEach(PeriodicTask::endRest);
-    endLeaderRest();
-  }
-
-  void endLeaderRest() {
-    leading.endRest();
-  }
-
-  void wakeScrub() {
-    scrubbing.wake();
-  }
-
-  private PeriodicTask keeper(String name, PeriodicTask.Round step) {
-    return prepared.task(
-        name, BLOCKS_PAUSE, this::blocksRestPause, () -> wakeKeepersIf(step.run()));
+  private Rounds keeper(String name, Pace pace, Pace.Step step) {
+    return loops.paced(
+        name, pace, BLOCKS_PAUSE, this::blocksRestPause, () -> wakeKeepersIf(step.run()));
   }
 
   /** A block that was built, fetched or found damaged may give the other threads work. */
   private boolean wakeKeepersIf(boolean hasWorked) {
     if (hasWorked) {
-      keeping.forEach(PeriodicTask::wake);
+      signals.blocksChanged();
     }
     return hasWorked;
   }
 
   private Duration blocksRestPause() {
-    return prepared.storage.manifest().pendingBlocks().isEmpty() ? Pace.REST_PAUSE : BLOCKS_PAUSE;
+    return storage.manifest().pendingBlocks().isEmpty() ? Pace.REST_PAUSE : BLOCKS_PAUSE;
   }
 
   private Duration leaderRestPause() {
@@ -85,10 +92,6 @@ final class BlockTasks {
       return Pace.REST_PAUSE;
     }
     return leaderDuties.isUrgent() ? BLOCKS_PAUSE : LEADER_REST_PAUSE;
-  }
-
-  private boolean scrub() throws InterruptedException {
-    return wakeKeepersIf(prepared.scrub.step());
   }
 
   private boolean leaderRound() throws InterruptedException {

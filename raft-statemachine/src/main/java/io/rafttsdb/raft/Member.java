@@ -1,6 +1,6 @@
 package io.rafttsdb.raft;
 
-import java.util.Comparator;
+import io.rafttsdb.raft.check.Peer;
 import java.util.regex.Pattern;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -15,9 +15,8 @@ import org.apache.ratis.protocol.RaftPeerId;
  * @param raftAddress host:port for the traffic between the nodes
  * @param httpAddress host:port for users and forwarded writes
  */
-public record Member(String name, String incarnation, String raftAddress, String httpAddress) {
-  static final Comparator<Member> BY_NAME =
-      Comparator.comparing(Member::name).thenComparing(Member::incarnation);
+public record Member(String name, String incarnation, String raftAddress, String httpAddress)
+    implements Peer {
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
   private static final Pattern INCARNATION = Pattern.compile("[a-z0-9]{1,32}");
@@ -36,6 +35,7 @@ public record Member(String name, String incarnation, String raftAddress, String
   }
 
   /** Identity in the Raft group: {@code name-incarnation}. */
+  @Override
   public String id() {
     return idOf(name, incarnation);
   }

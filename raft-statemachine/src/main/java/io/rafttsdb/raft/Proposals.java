@@ -4,6 +4,7 @@ import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.raft.admission.DeleteAdmission;
 import io.rafttsdb.raft.duty.LeaderDuties;
+import io.rafttsdb.raft.schedule.Pace;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.KeyValue;
@@ -27,19 +28,19 @@ public final class Proposals {
   private final ShardSettings settings;
   private final DeleteAdmission deletes;
   private final LeaderDuties leaderDuties;
-  private final BlockTasks blockTasks;
+  private final Pace leaderPace;
 
   Proposals(
       ShardReplica replica,
       ShardSettings settings,
       DeleteAdmission deletes,
       LeaderDuties leaderDuties,
-      BlockTasks blockTasks) {
+      Pace leaderPace) {
     this.replica = replica;
     this.settings = settings;
     this.deletes = deletes;
     this.leaderDuties = leaderDuties;
-    this.blockTasks = blockTasks;
+    this.leaderPace = leaderPace;
   }
 
   /** Deletes the samples in [minMs, maxMs] of the series that match all matchers (at least one). */
@@ -58,7 +59,7 @@ public final class Proposals {
 
   /** Completes when samples deleted before the call are gone from all blocks of this shard. */
   public CompletableFuture<CommandResult> cleanTombstones() {
-    blockTasks.endLeaderRest();
+    leaderPace.endRest();
     return ifLeading(leaderDuties::cleanTombstones);
   }
 

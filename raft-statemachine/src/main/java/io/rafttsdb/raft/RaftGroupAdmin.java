@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import io.rafttsdb.raft.check.Peer;
 import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
@@ -138,7 +139,7 @@ public final class RaftGroupAdmin {
   }
 
   private static List<Member> members(Collection<RaftPeer> peers) {
-    return peers.stream().map(Member::of).sorted(Member.BY_NAME).toList();
+    return peers.stream().map(Member::of).sorted(Peer.BY_NAME).toList();
   }
 
   /** What the leader knows of the others, by {@link Member#id}; empty on any other node. */

@@ -82,18 +82,24 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
 
-  /** Of this follower's requests for the read index. */
+  /** Tracks how long this follower's requests for the read index have gone unanswered. */
   final Silence reads;
 
   /** The server must be started; {@code mayDoDuties} is the replica's part of {@link #leads}. */
-  RaftGroupClient(RaftServer server, LoadedReplica shard, BooleanSupplier mayDoDuties)
+  RaftGroupClient(
+      RaftServer server,
+      RaftGroupId groupId,
+      Member self,
+      PeerReports peers,
+      Shard storage,
+      BooleanSupplier mayDoDuties)
       throws IOException {
-    this.self = shard.config.self();
-    this.peers = shard.setup.reports();
-    this.storage = shard.storage;
+    this.self = self;
+    this.peers = peers;
+    this.storage = storage;
     this.mayDoDuties = mayDoDuties;
     this.server = server;
-    this.groupId = shard.groupId();
+    this.groupId = groupId;
     this.division = server.getDivision(groupId);
     this.protocol = (RaftClientAsynchronousProtocol) division; // Ratis's division implements it
     this.readIndexQuorum = ReadIndexQuorum.of(division);

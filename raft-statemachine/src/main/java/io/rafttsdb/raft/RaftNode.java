@@ -10,8 +10,8 @@ import io.rafttsdb.raft.ratis.RatisLibrary;
 import io.rafttsdb.raft.ratis.RatisServer;
 import io.rafttsdb.raft.ratis.RatisThreads;
 import io.rafttsdb.raft.ratis.ReadRounds;
-import io.rafttsdb.raft.schedule.Pace;
-import io.rafttsdb.raft.schedule.PeriodicTask;
+import io.rafttsdb.raft.schedule.ReplicaLoops;
+import io.rafttsdb.raft.schedule.Rounds;
 import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -66,15 +67,20 @@ public final class RaftNode implements AutoCloseable {
   final FirstElections firstElections;
   volatile BooleanSupplier isShortOfCpu = () -> false;
   private final Map<Integer, ShardReplica> shards = new ConcurrentSkipListMap<>();
-  private volatile Runnable watcher = () -> {};
+  private final PlacementListeners placementListeners;
 
   // guarded by this
-  private @Nullable PeriodicTask settings;
+  private @Nullable Rounds settings;
   private boolean closed;
 
   private RaftNode(
-      List<LoadedReplica> first, UlidSource names, FatalHandler fatal, @Nullable RaftTls tls)
+      List<LoadedReplica> first,
+      UlidSource names,
+      FatalHandler fatal,
+      @Nullable RaftTls tls,
+      PlacementListeners placementListeners)
       throws IOException {
+    this.placementListeners = placementListeners;
     this.names = names;
     this.fatal = fatal;
     this.threads = new RatisThreads(fatal::fatal);
@@ -129,16 +135,17 @@ public final class RaftNode implements AutoCloseable {
     List<ReplicaSetup> setups = checked.stream().map(shard -> shard.setup).toList();
     requireOneNode(setups);
     FatalHandler once = once(fatal);
-    List<LoadedReplica> prepared = new ArrayList<>();
+    PlacementListeners listeners = new PlacementListeners();
+    List<LoadedReplica> loaded = new ArrayList<>();
     try {
       for (StartupCheck shard : checked) {
-        prepared.add(new LoadedReplica(shard, names, once));
+        loaded.add(new LoadedReplica(shard, null, names, once, listeners::changed));
       }
-      RaftNode node = new RaftNode(prepared, names, once, tls);
-      node.startFirst(prepared);
+      RaftNode node = new RaftNode(loaded, names, once, tls, listeners);
+      node.startFirst(loaded);
       return node;
     } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
-      for (LoadedReplica shard : prepared) {
+      for (LoadedReplica shard : loaded) {
         closeAfter(e, shard::close);
       }
       throw e;
@@ -180,10 +187,10 @@ public final class RaftNode implements AutoCloseable {
     };
   }
 
-  private synchronized void startFirst(List<LoadedReplica> prepared) throws IOException {
+  private synchronized void startFirst(List<LoadedReplica> loaded) throws IOException {
     try {
-      for (LoadedReplica shard : prepared) {
-        addGroup(shard, prepared.size());
+      for (LoadedReplica shard : loaded) {
+        addGroup(shard, loaded.size());
       }
       shards.values().forEach(this::startWork);
     } catch (IOException | RuntimeException | Error e) {
@@ -193,12 +200,11 @@ public final class RaftNode implements AutoCloseable {
   }
 
   private ShardReplica addGroup(LoadedReplica shard, int replicas) throws IOException {
-    shard.localReplicas = replicas;
-    shard.applier.afterPlacementChange = () -> watcher.run();
+    shard.share.setLocalReplicas(replicas);
     starting.put(shard.groupId(), shard.machine);
     try {
       // Groups share the server's properties, so they are added one after the other.
-      RatisProperties.prepareGroup(server.getProperties(), shard);
+      RatisProperties.prepareGroup(server.getProperties(), shard.config, shard.share.factor());
       if (!shard.isAlone()) {
         firstElections.prepare(shard.config.limits(), shard.config.members().size(), replicas);
       }
@@ -213,35 +219,33 @@ public final class RaftNode implements AutoCloseable {
   }
 
   private void startWork(ShardReplica replica) {
-    startup.open(replica.prepared().groupId());
+    startup.open(replica.loaded().groupId());
     replica.startWork();
     if (settings == null && shards.size() > 1) {
-      settings =
-          new PeriodicTask(
-              replica.self().name() + "-settings",
-              new Pace(SETTINGS_PAUSE, () -> SETTINGS_PAUSE, System::nanoTime),
-              this::syncSettings,
-              new ReplicaFaultListener(fatal));
-      settings.start();
+      settings = new Rounds(replica.self().name() + "-settings", this::syncSettings);
+      settings.startWithoutRetries(new ReplicaFaultListener(fatal));
     }
   }
 
-  private boolean syncSettings() throws InterruptedException {
+  private Duration syncSettings() throws InterruptedException {
     List<ShardReplica> all = shards();
     if (!all.isEmpty() && all.getFirst().shard() == 0) {
       new SettingsSync(all.getFirst(), all.subList(1, all.size())).round();
     }
-    return false;
+    return SETTINGS_PAUSE;
   }
 
-  /** Sets who knows whether this process is short of CPU, so that reads wait longer. */
+  /** Sets the gauge that tells whether this process is short of CPU. Reads then wait longer. */
   public void watchCpu(BooleanSupplier gauge) {
     isShortOfCpu = gauge;
   }
 
-  /** Sets whom to tell, on an apply thread, that the placement table or a seal may have changed. */
+  /**
+   * Adds a listener that runs on an apply thread when the placement table or a seal may have
+   * changed.
+   */
   public void watchPlacement(Runnable onChange) {
-    watcher = onChange;
+    placementListeners.add(onChange);
   }
 
   /**
@@ -291,7 +295,8 @@ public final class RaftNode implements AutoCloseable {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            return new LoadedReplica(StartupCheck.of(setup), forked, names, fatal);
+            return new LoadedReplica(
+                StartupCheck.of(setup), forked, names, fatal, placementListeners::changed);
           } catch (IOException | DirectoryRefused e) {
             throw new CompletionException(e);
           }
@@ -306,7 +311,7 @@ public final class RaftNode implements AutoCloseable {
   }
 
   private void divideLimits() {
-    shards.values().forEach(each -> each.prepared().localReplicas = shards.size());
+    shards.values().forEach(each -> each.loaded().share.setLocalReplicas(shards.size()));
   }
 
   /** Stops a replica, if it runs, and unlocks its directory. Open query results stay readable. */
@@ -315,7 +320,7 @@ public final class RaftNode implements AutoCloseable {
     if (replica == null) {
       return;
     }
-    RaftGroupId group = replica.prepared().groupId();
+    RaftGroupId group = replica.loaded().groupId();
     startup.close(group);
     replica.prepareStop();
     firstElections.observe(shard, false, System.nanoTime());
@@ -329,6 +334,19 @@ public final class RaftNode implements AutoCloseable {
     }
   }
 
+  /** Created before the node, since the first replicas are loaded before it. */
+  private static final class PlacementListeners {
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+
+    void add(Runnable listener) {
+      listeners.add(listener);
+    }
+
+    void changed() {
+      listeners.forEach(Runnable::run);
+    }
+  }
+
   private static void closeAfter(Throwable failure, Closeable closing) {
     try {
       closing.close();
@@ -337,7 +355,7 @@ public final class RaftNode implements AutoCloseable {
     }
   }
 
-  /** Of each replica, the inherited blocks that it has on this node, oldest first. */
+  /** For each replica, the inherited blocks that it has on this node, oldest first. */
   List<List<ManifestPart>> inheritedBlocks() {
     return shards().stream().map(ShardReplica::inheritedBlocks).toList();
   }
@@ -375,9 +393,9 @@ public final class RaftNode implements AutoCloseable {
       return;
     }
     closed = true;
-    PeriodicTask sharing = settings;
+    Rounds sharing = settings;
     if (sharing != null) {
-      sharing.close();
+      sharing.closeWithin(ReplicaLoops.STOP_TIMEOUT);
     }
     shards.values().forEach(ShardReplica::prepareStop);
     readRounds.close();

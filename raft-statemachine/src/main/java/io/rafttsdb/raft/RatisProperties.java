@@ -79,11 +79,10 @@ public final class RatisProperties {
   }
 
   /** Sets what differs between groups. Ratis reads it when it starts the next one. */
-  static void prepareGroup(RaftProperties properties, LoadedReplica shard) {
-    ReplicaConfig config = shard.config;
+  static void prepareGroup(RaftProperties properties, ReplicaConfig config, double share) {
     RaftServerConfigKeys.setStorageDir(
         properties, List.of(RaftPaths.raftDirectory(config.directory()).toFile()));
-    addLogSizes(properties, config, shard.share());
+    addLogSizes(properties, config, share);
   }
 
   /** For a node that is the only voter of all its groups. */

@@ -1,9 +1,12 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.command.Stamp;
+import io.rafttsdb.raft.check.ConsistencyCheck;
 import io.rafttsdb.raft.check.ConsistencyReport;
+import io.rafttsdb.raft.check.DecisionCheck;
 import io.rafttsdb.raft.check.DigestReport;
 import io.rafttsdb.raft.check.ScrubRounds;
+import io.rafttsdb.raft.schedule.Pace;
 import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.ScrubReport;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -18,19 +21,19 @@ public final class ReplicaChecks {
 
   private final BlockWork blocks;
   private final ScrubRounds scrub;
-  private final BlockTasks blockTasks;
-  private final ConsistencyCheck check;
-  private final DecisionCheck decisions;
+  private final Pace scrubPace;
+  private final ConsistencyCheck<Member> check;
+  private final DecisionCheck<Member> decisions;
 
   ReplicaChecks(
       BlockWork blocks,
       ScrubRounds scrub,
-      BlockTasks blockTasks,
-      ConsistencyCheck check,
-      DecisionCheck decisions) {
+      Pace scrubPace,
+      ConsistencyCheck<Member> check,
+      DecisionCheck<Member> decisions) {
     this.blocks = blocks;
     this.scrub = scrub;
-    this.blockTasks = blockTasks;
+    this.scrubPace = scrubPace;
     this.check = check;
     this.decisions = decisions;
   }
@@ -63,7 +66,7 @@ public final class ReplicaChecks {
   /** Starts a scrub; {@link ScrubReport#done} reaches the returned number when it has finished. */
   public long scrubNow() {
     long number = blocks.requestScrub();
-    blockTasks.wakeScrub();
+    scrubPace.wake();
     return number;
   }
 

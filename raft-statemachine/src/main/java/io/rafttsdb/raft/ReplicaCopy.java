@@ -65,15 +65,15 @@ public final class ReplicaCopy {
     if (!members.settled() || members.index() > appliedIndex) {
       throw new Unavailable("a membership change is in progress", Outcome.NOT_STORED);
     }
-    SnapshotTaker snapshots = leader.prepared().storage.snapshots();
-    // A leader that lacks a block takes no snapshot. An older one does for a node that has not
-    // voted since.
+    SnapshotTaker snapshots = leader.snapshots();
+    // A leader that lacks a block takes no new snapshot. An older snapshot is good enough for a
+    // node that has not been a voter since.
     if (!leader.files().missingBlocks().isEmpty()
         && !snapshots.mayHaveHad(member -> member.startsWith(receiverId + " "))) {
       return new Offer(false, leader.status().snapshotIndex(), true);
     }
     snapshots.request(members.index());
-    leader.prepared().wake.run();
+    leader.wakeLoops();
     return new Offer(false, members.index(), leader.status().snapshotIndex() >= members.index());
   }
 
@@ -97,8 +97,7 @@ public final class ReplicaCopy {
         () -> (double) bytesPerSecond.getAsLong() / config.limits().pullBytesPerSecond();
     LogPosition position;
     try (Shard shard =
-        Shard.open(
-            LoadedReplica.storageSetup(setup, () -> peers, share, isAwaited, Runnable::run))) {
+        Shard.open(setup.storageOptions(() -> peers, share, isAwaited, Runnable::run))) {
       if (shard.publishedIndex() < index) {
         shard.pull(setup.source().of(leader), setup.source().of(peers), index + 1).close();
       }

@@ -8,7 +8,8 @@ import io.rafttsdb.raft.ratis.ListenerTimer;
 import io.rafttsdb.raft.ratis.ReadBarrier;
 import io.rafttsdb.raft.ratis.StrandedCandidate;
 import io.rafttsdb.raft.schedule.Pace;
-import io.rafttsdb.raft.schedule.PeriodicTask;
+import io.rafttsdb.raft.schedule.ReplicaLoops;
+import io.rafttsdb.raft.schedule.Rounds;
 import io.rafttsdb.raft.settings.SettingsCopy;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.DiskRoom;
@@ -52,8 +53,9 @@ final class ReplicaMaintenance implements AutoCloseable {
   private final Path directory;
   private final ShardSettings settings;
   private final Runnable whenReady;
-  private final PeriodicTask task;
-  private final PeriodicTask flushing;
+  private final Pace pace;
+  private final Rounds task;
+  private final Rounds flushing;
 
   private CommitMark mark; // owned by the task's thread, and by close after it
   private boolean isMarkLate; // of the task's thread
@@ -65,35 +67,37 @@ final class ReplicaMaintenance implements AutoCloseable {
   private volatile boolean ready;
   private volatile boolean dismissed;
 
+  /** {@code mark} is the commit mark that was found in {@code directory} at the start. */
   ReplicaMaintenance(
-      LoadedReplica prepared, RaftGroupClient raft, ReadBarrier barrier, ShardSettings settings) {
+      RaftGroupClient raft,
+      Shard shard,
+      TsdbStateMachine machine,
+      ReadBarrier barrier,
+      ShardSettings settings,
+      Path directory,
+      CommitMark mark,
+      DiskRoom room,
+      ReplicaFaultListener fatal,
+      ReplicaSignals signals,
+      ReplicaLoops loops) {
     this.raft = raft;
-    this.shard = prepared.storage;
-    this.machine = prepared.machine;
-    this.room = prepared.setup.room();
+    this.shard = shard;
+    this.machine = machine;
     this.barrier = barrier;
-    this.fatal = prepared.fatal;
-    this.directory = prepared.config.directory();
     this.settings = settings;
-    this.mark = prepared.mark;
-    this.whenReady = () -> prepared.wake.run();
-    this.task = prepared.task("duties", PERIOD, this::restPause, this::run);
-    this.flushing = prepared.task("flush", FLUSH_PERIOD, this::flush);
+    this.directory = directory;
+    this.mark = mark;
+    this.room = room;
+    this.fatal = fatal;
+    this.whenReady = signals::stateChanged;
+    this.pace = signals.maintenance;
+    this.task = loops.paced("duties", pace, PERIOD, this::restPause, this::run);
+    this.flushing = loops.every("flush", FLUSH_PERIOD, this::flush);
   }
 
   void start() {
-    task.start();
-    flushing.start();
-  }
-
-  /** Any thread: something changed that should not wait for the next turn. */
-  void wake() {
-    task.wake();
-  }
-
-  /** Any thread: something changed that the next turns should look at. */
-  void endRest() {
-    task.endRest();
+    task.startWithoutRetries(fatal);
+    flushing.startWithoutRetries(fatal);
   }
 
   /** A listener's timer must be released before its promotion, which nothing announces. */
@@ -113,7 +117,7 @@ final class ReplicaMaintenance implements AutoCloseable {
   }
 
   /** After a failed write full chunks stay in memory until the next start. */
-  private boolean flush() {
+  private void flush() {
     try {
       if (room.urgentBytes() >= shard.stats().bytes()) {
         int _ = shard.flushChunks();
@@ -121,7 +125,6 @@ final class ReplicaMaintenance implements AutoCloseable {
     } catch (IOException e) {
       fatal.fatal("writing Head chunks to disk failed: " + OpenFiles.advice(e), e);
     }
-    return false;
   }
 
   private boolean run() {
@@ -139,7 +142,7 @@ final class ReplicaMaintenance implements AutoCloseable {
       machine.members().ensure();
       sweep();
       if (shard.snapshots().isDue(shard.publishedIndex())) {
-        task.endRest(); // the log is purged once the snapshot is written
+        pace.endRest(); // the log is purged once the snapshot is written
         var _ =
             raft.requestSnapshot()
                 .whenComplete((reply, error) -> {
@@ -155,9 +158,9 @@ final class ReplicaMaintenance implements AutoCloseable {
   }
 
   /**
-   * Ratis closes a division that fails and lives on; this process does not. It also closes one that
-   * asks for votes and is no member any more, and a leader that commits its own removal. Neither is
-   * a failure.
+   * Ratis closes a division that fails and keeps running, but here that ends the process. Ratis
+   * also closes a candidate that is no longer a member, and a leader that has committed its own
+   * removal. Those two are dismissals, not failures.
    */
   private void watchDivision() {
     LifeCycle.State state = raft.division().getInfo().getLifeCycleState();
@@ -176,7 +179,10 @@ final class ReplicaMaintenance implements AutoCloseable {
             && division.getRaftConf().getPeer(division.getId()) == null);
   }
 
-  /** Waits until the log is replayed, which passes through older settings. */
+  /**
+   * Writes the {@link SettingsCopy}, but only after the replay, which passes through older
+   * settings.
+   */
   private void copySettings() {
     Settings present = shard.settings();
     if (!ready || present == null || Objects.equals(present, copied)) {
@@ -198,10 +204,12 @@ final class ReplicaMaintenance implements AutoCloseable {
     }
   }
 
-  /** A failure only leaves files around for longer. */
+  /**
+   * Deletes obsolete blocks. A failure is not fatal, since it only leaves them on disk for longer.
+   */
   private void sweep() {
     long now = System.nanoTime();
-    if (task.isAtRest() && room.bytes() > 0 && now - sweptNanos < Pace.REST_PAUSE.toNanos()) {
+    if (pace.isAtRest() && room.bytes() > 0 && now - sweptNanos < Pace.REST_PAUSE.toNanos()) {
       return;
     }
     sweptNanos = now;
@@ -273,8 +281,8 @@ final class ReplicaMaintenance implements AutoCloseable {
   /** Ends the threads; Ratis may still run. */
   @Override
   public void close() {
-    task.end();
-    flushing.end();
+    task.finishWithin(ReplicaLoops.STOP_TIMEOUT);
+    flushing.finishWithin(ReplicaLoops.STOP_TIMEOUT);
   }
 
   /** Call after the threads and Ratis have ended. Marks only what is on disk. */

@@ -2,6 +2,8 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric.Kind;
 import io.rafttsdb.raft.apply.CommandApplier;
+import io.rafttsdb.raft.check.ConsistencyCheck;
+import io.rafttsdb.raft.check.DecisionCheck;
 import io.rafttsdb.raft.check.ScrubRounds;
 import io.rafttsdb.raft.check.StateHashes;
 import io.rafttsdb.raft.duty.LeaderDuties;
@@ -15,7 +17,6 @@ import io.rafttsdb.storage.manifest.ManifestPart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -34,31 +35,19 @@ public final class ReplicaMetrics {
 
   private final List<ReplicaMetric> metrics = new ArrayList<>();
 
-  private ReplicaMetrics() {}
+  /** The metrics that have been added, in that order. */
+  List<ReplicaMetric> toList() {
+    return List.copyOf(metrics);
+  }
 
-  static List<ReplicaMetric> of(
-      LoadedReplica shard,
-      WriteBatcher batcher,
-      LeaderDuties leader,
-      ConsistencyCheck check,
-      DecisionCheck decisions,
-      PeerWatch peers,
-      RaftServer.Division division) {
-    ReplicaMetrics list = new ReplicaMetrics();
-    list.addApply(batcher, shard.machine, shard.applier);
-    list.addSnapshots(shard.storage, shard.installer);
-    list.addBlocks(shard.storage, leader);
-    list.addProgress(shard.storage, shard.scrub);
-    list.addCheck(check, decisions, shard.hashes, shard.consistency);
-    list.addFsync(division);
-    list.counter(
+  void addPeers(PeerWatch peers) {
+    counter(
         "raft_reconnects_total",
         "Reconnects to members that stopped responding.",
         peers::reconnected);
-    return List.copyOf(list.metrics);
   }
 
-  private void addApply(WriteBatcher batcher, TsdbStateMachine machine, CommandApplier applier) {
+  void addApply(WriteBatcher batcher, TsdbStateMachine machine, CommandApplier applier) {
 
     counter(
         "raft_entries_submitted_total",
@@ -130,7 +119,7 @@ public final class ReplicaMetrics {
         counts.metadataRefused::sum);
   }
 
-  private void addSnapshots(Shard shard, SnapshotInstaller installer) {
+  void addSnapshots(Shard shard, SnapshotInstaller installer) {
     SnapshotTaker taker = shard.snapshots();
     BlockWork work = shard.blocks();
     counter("snapshots_taken_total", "Snapshots written.", () -> taker.stats().taken());
@@ -185,7 +174,7 @@ public final class ReplicaMetrics {
         shard.servedFiles()::pinCount);
   }
 
-  private void addBlocks(Shard shard, LeaderDuties leader) {
+  void addBlocks(Shard shard, LeaderDuties leader) {
     Supplier<Stream<ManifestPart>> parts = () -> shard.manifest().parts().stream();
     BlockWork work = shard.blocks();
     gauge(
@@ -271,7 +260,7 @@ public final class ReplicaMetrics {
         work::filterRewrites);
   }
 
-  private void addProgress(Shard shard, ScrubRounds scrub) {
+  void addProgress(Shard shard, ScrubRounds scrub) {
     gauge(
         "blocks_pending_cuts",
         "Pending blocks whose samples were cut off the Head, and are still in memory.",
@@ -290,11 +279,8 @@ public final class ReplicaMetrics {
         () -> scrub.ageMs() / 1e3);
   }
 
-  private void addCheck(
-      ConsistencyCheck check,
-      DecisionCheck decisions,
-      StateHashes hashes,
-      AtomicReference<ConsistencyCheck.Status> consistency) {
+  void addCheck(
+      ConsistencyCheck<Member> check, DecisionCheck<Member> decisions, StateHashes hashes) {
     counter(
         "state_checks_agreed_total",
         "Consistency checks in which the replicas agreed.",
@@ -326,18 +312,18 @@ public final class ReplicaMetrics {
     gauge(
         "state_diverged",
         "1 while this node's state differs from the majority's.",
-        () -> consistency.get().isDiverged() ? 1 : 0);
+        () -> check.status().isDiverged() ? 1 : 0);
     gauge(
         "state_split",
         "1 while no majority has the same state.",
-        () -> consistency.get() == ConsistencyCheck.Status.SPLIT || decisions.isSplit() ? 1 : 0);
+        () -> check.status() == ConsistencyCheck.Status.SPLIT || decisions.isSplit() ? 1 : 0);
     gauge(
         "state_replay_differs",
         "1 if this node is the only voter and its replay of the log gave other results.",
         () -> decisions.warning().isEmpty() ? 0 : 1);
   }
 
-  private void addFsync(RaftServer.Division division) {
+  void addFsync(RaftServer.Division division) {
     String member = division.getMemberId().toString();
     counter(
         "raft_fsyncs_total", "Fsync calls on the Raft log.", () -> fsync(member, Timer::getCount));

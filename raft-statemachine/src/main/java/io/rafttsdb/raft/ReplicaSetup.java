@@ -1,9 +1,17 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.fault.OpenFiles;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.SnapshotTaker;
 import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.DiskRoom;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
 
 /**
  * What a {@link RaftNode} needs to run one shard.
@@ -23,6 +31,9 @@ public record ReplicaSetup(
     BackgroundWork background,
     Optional<Path> former) {
 
+  /** Staggers snapshots: the last member's thresholds are up to this fraction above the first's. */
+  private static final double SPREAD = 0.25;
+
   /** For a shard with limits of its own on background work. */
   public ReplicaSetup(
       ReplicaConfig config, SnapshotSource source, PeerReports reports, DiskRoom room) {
@@ -33,5 +44,34 @@ public record ReplicaSetup(
         room,
         BackgroundWork.ofOneShard(config.policy(), System::nanoTime),
         Optional.empty());
+  }
+
+  /** The options with which the replica opens its storage. */
+  Shard.Options storageOptions(
+      Supplier<List<Member>> peers,
+      DoubleSupplier share,
+      BooleanSupplier isAwaited,
+      Executor snapshotWriter) {
+    ReplicaLimits limits = config.limits();
+    return new Shard.Options(
+        config.directory(),
+        config.groupId(),
+        config.threadName(),
+        room,
+        OpenFiles::isLimitExceeded,
+        () -> source.of(peers.get()),
+        config.policy(),
+        limits.pullBytesPerSecond(),
+        new SnapshotTaker.Schedule(
+            limits.snapshotLogBytes(),
+            limits.snapshotInterval(),
+            limits.snapshotRetry(),
+            1 + SPREAD * config.position() / config.members().size()),
+        config.members().stream().map(Member::description).toList(),
+        snapshotWriter,
+        System::nanoTime,
+        share,
+        isAwaited,
+        former);
   }
 }

@@ -7,6 +7,8 @@ import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
 import io.rafttsdb.raft.admission.DeleteAdmission;
 import io.rafttsdb.raft.admission.Urgency;
 import io.rafttsdb.raft.apply.SnapshotRequests;
+import io.rafttsdb.raft.check.ConsistencyCheck;
+import io.rafttsdb.raft.check.DecisionCheck;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.duty.RetentionDuty;
 import io.rafttsdb.raft.duty.VersionDuty;
@@ -17,13 +19,15 @@ import io.rafttsdb.raft.ratis.ForcedIndex;
 import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.raft.ratis.ReadBarrier;
 import io.rafttsdb.raft.schedule.Pace;
-import io.rafttsdb.raft.schedule.PeriodicTask;
+import io.rafttsdb.raft.schedule.ReplicaLoops;
+import io.rafttsdb.raft.schedule.Rounds;
 import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.ServedFiles;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.SnapshotTaker;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
@@ -73,19 +77,19 @@ public final class ShardReplica {
   private static final Duration VERSION_PAUSE = Duration.ofMillis(200);
 
   /**
-   * For so long, reads of a replica that has lagged go straight to its barrier, and do not wait
-   * twice.
+   * For this long after apply has lagged, {@link #confirmTogether} skips the replica. Its reads
+   * then wait only at its own barrier, and not in both places.
    */
   private static final Duration LAG_PAUSE = Duration.ofSeconds(5);
 
-  /** A read that gives apply less time than this says nothing about a lag. */
+  /** Apply counts as lagging only if a read has waited at least this long for it. */
   private static final Duration LAG_MIN = Duration.ofMillis(200);
 
   private static final String DIVERGED =
       "this node's state has diverged from the majority's, and is being replaced";
 
   private final RaftNode node;
-  private final LoadedReplica prepared;
+  private final LoadedReplica loaded;
   private final ReplicaFaultListener fatal;
   private final Shard storage;
   private final RaftGroupClient raft;
@@ -101,13 +105,13 @@ public final class ShardReplica {
   private final LeaderDuties leaderDuties;
   private final Proposals proposals;
   private final ReplicaChecks checks;
-  private final ConsistencyCheck check;
-  private final DecisionCheck decisions;
-  private final PeriodicTask stallChecks;
-  private final BlockTasks blockTasks;
+  private final ConsistencyCheck<Member> check;
+  private final DecisionCheck<Member> decisions;
+  private final ReplicaSignals signals;
+  private final Rounds stallChecks;
 
   /** The threads that a stop interrupts first, in this order. */
-  private final List<PeriodicTask> tasks;
+  private final List<Rounds> tasks;
 
   private final List<ReplicaMetric> metrics;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -115,14 +119,21 @@ public final class ShardReplica {
   private volatile long lagsUntilNanos = System.nanoTime();
 
   /** The group must be running; {@link #startWork} starts the background threads. */
-  ShardReplica(LoadedReplica prepared, RaftServer server, RaftNode node) throws IOException {
-    ReplicaConfig config = prepared.config;
+  ShardReplica(LoadedReplica loaded, RaftServer server, RaftNode node) throws IOException {
+    ReplicaConfig config = loaded.config;
     this.node = node;
-    this.prepared = prepared;
-    this.fatal = prepared.fatal;
-    this.storage = prepared.storage;
+    this.loaded = loaded;
+    this.fatal = loaded.fatal;
+    this.storage = loaded.storage;
     this.floor = new VersionFloor(storage, this::followedLeader, System::nanoTime);
-    this.raft = new RaftGroupClient(server, prepared, this::mayDoDuties);
+    this.signals = loaded.signals;
+    ReplicaLoops loops = new ReplicaLoops(config.threadName(), config.shard());
+
+    // The Raft group, and the paths of writes and reads through it.
+    PeerReports reports = loaded.setup.reports();
+    this.raft =
+        new RaftGroupClient(
+            server, loaded.groupId(), config.self(), reports, storage, this::mayDoDuties);
     this.membership = new RaftGroupAdmin(raft.division());
     List<Member> members = membership.present().all();
     storage.snapshots().setMembers(members.stream().map(Member::description).toList());
@@ -130,16 +141,33 @@ public final class ShardReplica {
         new WriteBatcher(
             config.threadName(),
             raft,
-            () -> (long) (config.limits().waitingBytesMax() * prepared.share()),
-            () -> config.limits().groupCommit().intervalNanos(prepared.localReplicas),
+            () -> (long) (config.limits().waitingBytesMax() * loaded.share.factor()),
+            () -> config.limits().groupCommit().intervalNanos(loaded.share.localReplicas()),
             (thread, error) -> fatal.fatal("the thread that submits log entries failed", error));
     this.barrier = new ReadBarrier(raft::barrier);
-    this.version =
-        new VersionDuty(storage, raft, ClusterVersions.FLOOR, this::versionMax, System::nanoTime);
-    ShardSettings settings = new ShardSettings(prepared, raft, this::mayBegin);
-    this.maintenance = new ReplicaMaintenance(prepared, raft, barrier, settings);
+
+    // What every replica does in the background.
+    ShardSettings settings =
+        new ShardSettings(config, storage, raft, this::mayBegin, signals::stateChanged);
+    this.maintenance =
+        new ReplicaMaintenance(
+            raft,
+            storage,
+            loaded.machine,
+            barrier,
+            settings,
+            config.directory(),
+            loaded.mark,
+            loaded.setup.room(),
+            fatal,
+            signals,
+            loops);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
     this.peerWatch = new PeerWatch(raft.division(), raft.reads, membership::handOver);
+
+    // What the leader proposes.
+    this.version =
+        new VersionDuty(storage, raft, ClusterVersions.FLOOR, this::versionMax, System::nanoTime);
     DeleteAdmission deletes =
         new DeleteAdmission(
             storage, () -> Runtime.getRuntime().maxMemory() / Math.max(1, node.shards().size()));
@@ -149,55 +177,71 @@ public final class ShardReplica {
             raft,
             node::confirmsFilter,
             node::inheritedBlocks,
-            prepared.names,
+            loaded.names,
             System::nanoTime);
-    this.check = new ConsistencyCheck(prepared, raft, membership);
+    this.proposals = new Proposals(this, settings, deletes, leaderDuties, signals.leaderDuties);
+
+    // The comparison with the other replicas.
+    RaftPeerGroup group = new RaftPeerGroup(config.self(), raft, membership, reports, loaded.names);
+    this.check =
+        new ConsistencyCheck<>(
+            group,
+            storage,
+            loaded.hashes,
+            new StateReplacement(storage, raft, loaded.setup.source(), loaded.installer),
+            config.limits().checkInterval(),
+            signals.hashing);
     this.decisions =
-        new DecisionCheck(
-            prepared, raft, membership, check, () -> maintenance.isReady() || raft.isReadyLeader());
-    this.metrics =
-        ReplicaMetrics.of(
-            prepared, batcher, leaderDuties, check, decisions, peerWatch, raft.division());
-    this.stallChecks = prepared.task("watch", StallDetector.INTERVAL, this::watch);
-    this.blockTasks = new BlockTasks(prepared, leaderDuties, this::isLeader);
-    this.proposals = new Proposals(this, settings, deletes, leaderDuties, blockTasks);
-    this.checks = new ReplicaChecks(storage.blocks(), prepared.scrub, blockTasks, check, decisions);
-    this.tasks = tasks();
-    prepared.peers = raft::blockSources;
-    prepared.isAwaited = () -> membership().present().awaits(self());
-    prepared.installer.attach(raft.division().getRaftLog());
+        new DecisionCheck<>(
+            group,
+            storage,
+            loaded.stamps,
+            check,
+            () -> maintenance.isReady() || raft.isReadyLeader(),
+            signals.digests);
+    this.checks =
+        new ReplicaChecks(storage.blocks(), loaded.scrub, signals.scrub, check, decisions);
+
+    this.metrics = createMetrics();
+    this.stallChecks = loops.every("watch", StallDetector.INTERVAL, this::watch);
+    this.tasks = createTasks(loops);
+
+    loaded.handle.started(raft, membership);
+    loaded.installer.attach(raft.division().getRaftLog());
     long lastIndex = raft.lastLogIndex();
     storage.blocks().replayTo(lastIndex);
-    prepared.snapshotRequests.replayTo(lastIndex);
+    loaded.snapshotRequests.replayTo(lastIndex);
   }
 
-  /** Creates the tasks, and tells those who wake them. */
-  private List<PeriodicTask> tasks() {
-    PeriodicTask hashing =
-        prepared.task("check", ConsistencyCheck.PAUSE, check::restPause, check::round);
-    PeriodicTask versions =
-        prepared.task("version", VERSION_PAUSE, this::versionRestPause, this::raiseVersion);
-    PeriodicTask comparing = prepared.task("digests", Duration.ZERO, decisions::round);
-    check.wakes(hashing::wake);
-
-    prepared.wake =
-        () -> {
-          versions.wake();
-          decisions.wake();
-          hashing.endRest();
-          maintenance.wake();
-          wakeBlockWork();
-        };
-    prepared.applier.afterChange = this::wakeBlockWork;
-    return Stream.concat(Stream.of(comparing, hashing, versions), blockTasks.all()).toList();
+  private List<ReplicaMetric> createMetrics() {
+    ReplicaMetrics all = new ReplicaMetrics();
+    all.addApply(batcher, loaded.machine, loaded.applier);
+    all.addSnapshots(storage, loaded.installer);
+    all.addBlocks(storage, leaderDuties);
+    all.addProgress(storage, loaded.scrub);
+    all.addCheck(check, decisions, loaded.hashes);
+    all.addFsync(raft.division());
+    all.addPeers(peerWatch);
+    return all.toList();
   }
 
-  private void wakeBlockWork() {
-    blockTasks.endRest();
-    maintenance.endRest();
+  private List<Rounds> createTasks(ReplicaLoops loops) {
+    Rounds comparing = loops.create("digests", signals.digests, decisions::round);
+    Rounds hashing =
+        loops.paced(
+            "check", signals.hashing, ConsistencyCheck.PAUSE, check::restPause, check::round);
+    Rounds versions =
+        loops.paced(
+            "version", signals.version, VERSION_PAUSE, this::versionRestPause, this::raiseVersion);
+    BlockTasks blocks =
+        new BlockTasks(storage, loaded.scrub, leaderDuties, this::isLeader, signals, loops);
+    return Stream.concat(Stream.of(comparing, hashing, versions), blocks.all().stream()).toList();
   }
 
-  /** Only shard 0 has all members, and any of them may get a replica of this shard. */
+  /**
+   * The highest version that this shard may be raised to. Any member may get a replica of it, and
+   * only shard 0 asks all members what they know, so no shard goes beyond shard 0.
+   */
   private int versionMax() {
     return shard() == 0
         ? ClusterVersions.KNOWN
@@ -208,7 +252,7 @@ public final class ShardReplica {
     return version.isFinished() ? Pace.REST_PAUSE : VERSION_PAUSE;
   }
 
-  private boolean watch() {
+  private void watch() {
     if (isArriving && status().ready()) {
       isArriving = false;
     }
@@ -221,7 +265,7 @@ public final class ShardReplica {
     if (shard() == 0) {
       node.readRounds.check(raft.division(), peerWatch.questionLimit());
     }
-    return stallDetector.check();
+    stallDetector.check();
   }
 
   /** One step of raising the cluster version, which the first settings wait for. */
@@ -230,7 +274,7 @@ public final class ShardReplica {
     boolean mayGoOn = version.step();
     floor.warnIfHeldBack();
     if (!wasSettled && version.isSettled()) {
-      maintenance.wake();
+      signals.maintenance.wake();
     }
     return mayGoOn;
   }
@@ -238,8 +282,8 @@ public final class ShardReplica {
   void startWork() {
     batcher.start();
     maintenance.start();
-    stallChecks.start();
-    tasks.forEach(PeriodicTask::start);
+    stallChecks.startWithoutRetries(fatal);
+    tasks.forEach(task -> task.startWithoutRetries(fatal));
   }
 
   /**
@@ -252,7 +296,7 @@ public final class ShardReplica {
     return append(batch, Urgency.AT_ONCE, deadlineNanos);
   }
 
-  /** The same for a sender's request, which may be worth holding back for a group commit. */
+  /** Appends a request that may wait for a group commit, if its urgency allows that. */
   public CompletableFuture<AppendResult> append(
       SampleBatch batch, Urgency urgency, long deadlineNanos) {
     ReplicaFailure failure = whyNotWriting();
@@ -270,12 +314,13 @@ public final class ShardReplica {
   }
 
   /**
-   * As {@link #awaitReadable} for several replicas of one node, at the cost of one. It tries once
-   * and briefly, and returns those that can be read now. At least half the timeout is left for
-   * barriers.
+   * Does the work of {@link #awaitReadable} for several replicas of one node in one round of
+   * messages, and returns those that can be read now. It tries once, and for at most half the
+   * timeout, so that the caller can still wait at the barriers of the others.
    *
-   * <p>But a node that is short of CPU, and has all read indexes, gives apply the whole of a long
-   * timeout. Barriers would start over with later indexes.
+   * <p>There is one exception. If the node is short of CPU, the timeout is long and all read
+   * indexes have arrived, apply gets the whole timeout, since barriers would start over with later
+   * indexes.
    */
   public static Set<ShardReplica> confirmTogether(List<ShardReplica> wanted, Duration timeout)
       throws InterruptedException {
@@ -339,7 +384,7 @@ public final class ShardReplica {
     try {
       ArrivedIndex arrived = arrival.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
       long index = arrived.index();
-      if (index >= 0 && !prepared.machine.waits.await(index, deadline)) {
+      if (index >= 0 && !loaded.machine.waits.await(index, deadline)) {
         if (deadline - arrived.atNanos() >= LAG_MIN.toNanos()) {
           lagsUntilNanos = System.nanoTime() + LAG_PAUSE.toNanos();
         }
@@ -435,8 +480,7 @@ public final class ShardReplica {
         info.getCurrentTerm(),
         leader(),
         // Ratis learns its commit index from a leader, but the replay goes up to the mark.
-        Math.max(
-            prepared.mark.index(), running ? division.getRaftLog().getLastCommittedIndex() : -1),
+        Math.max(loaded.mark.index(), running ? division.getRaftLog().getLastCommittedIndex() : -1),
         applied,
         storage.snapshots().newest().map(LogPosition::index).orElse(-1L),
         reason.isEmpty(),
@@ -528,10 +572,13 @@ public final class ShardReplica {
     return maintenance.isReady() && !isLeader() ? leader() : null;
   }
 
-  /** The leader's duties know only today's rules, and rely on a state that the majority shares. */
+  /**
+   * The leader's duties run only at or above the floor, whose rules they assume, and only while a
+   * majority shares this replica's state.
+   */
   private boolean mayDoDuties() {
     return floor.isReached()
-        && prepared.consistency.get() == ConsistencyCheck.Status.CONSISTENT
+        && check.status() == ConsistencyCheck.Status.CONSISTENT
         && decisions.isTrusted()
         && !decisions.isSplit();
   }
@@ -555,10 +602,10 @@ public final class ShardReplica {
    * writes. It shows whether senders are delivering a backlog. For one caller only.
    */
   public long takeOldestWrittenMs() {
-    return prepared.applier.oldestWrittenMs.getAndSet(Long.MAX_VALUE);
+    return loaded.applier.oldestWrittenMs.getAndSet(Long.MAX_VALUE);
   }
 
-  /** Whether this node leads, ready or not; another one may lead already. */
+  /** Whether this node believes that it leads, ready or not. It may have been deposed unnoticed. */
   public boolean isLeader() {
     return raft.division().getInfo().isLeader();
   }
@@ -583,11 +630,11 @@ public final class ShardReplica {
 
   /** Which shard this is a replica of, from 0. */
   public int shard() {
-    return prepared.config.shard();
+    return loaded.config.shard();
   }
 
   public UUID clusterId() {
-    return prepared.config.clusterId();
+    return loaded.config.clusterId();
   }
 
   /** The leader as this node knows it, or null. */
@@ -598,7 +645,7 @@ public final class ShardReplica {
 
   /** Whether this node's state differs from the majority's, so that it refuses reads. */
   public boolean isDiverged() {
-    return prepared.consistency.get().isDiverged();
+    return check.status().isDiverged();
   }
 
   /**
@@ -607,8 +654,7 @@ public final class ShardReplica {
    * the replica.
    */
   public boolean isReplaced() {
-    return prepared.consistency.get() == ConsistencyCheck.Status.REPLACED
-        || prepared.installer.isLeftOver();
+    return check.status() == ConsistencyCheck.Status.REPLACED || loaded.installer.isLeftOver();
   }
 
   List<ManifestPart> inheritedBlocks() {
@@ -623,7 +669,7 @@ public final class ShardReplica {
   public void cutLateSamples(boolean wanted) {
     leaderDuties.cutLateSamples(wanted);
     if (wanted) {
-      blockTasks.endLeaderRest();
+      signals.leaderDuties.endRest();
     }
   }
 
@@ -631,7 +677,7 @@ public final class ShardReplica {
   public void cutEarly(boolean wanted) {
     leaderDuties.cutEarly(wanted);
     if (wanted) {
-      blockTasks.endLeaderRest();
+      signals.leaderDuties.endRest();
     }
   }
 
@@ -644,7 +690,7 @@ public final class ShardReplica {
     return leaderDuties.retention();
   }
 
-  /** Whether this shard may get settings now, be it its first ones. */
+  /** Whether settings may be proposed now. The first ones wait until the version has settled. */
   boolean mayBegin() {
     return floor.isReached()
         && storage.seal().isEmpty()
@@ -661,15 +707,15 @@ public final class ShardReplica {
    * time.
    */
   public SnapshotRequests.Ticket requestSnapshot() {
-    return prepared.snapshotRequests.request(prepared.names.next());
+    return loaded.snapshotRequests.request(loaded.names.next());
   }
 
   public Ulid newUlid() {
-    return prepared.names.next();
+    return loaded.names.next();
   }
 
   public RemoteShard on(Member peer) {
-    return prepared.setup.source().of(peer);
+    return loaded.setup.source().of(peer);
   }
 
   /**
@@ -680,7 +726,7 @@ public final class ShardReplica {
   public Map<Integer, ForkedChild> fork(
       Seal seal, Map<Integer, Path> directories, List<Member> voters)
       throws IOException, InterruptedException {
-    return new ReplicaFork(storage, prepared.config, seal, voters).write(directories);
+    return new ReplicaFork(storage, loaded.config, seal, voters).write(directories);
   }
 
   boolean isStalled() {
@@ -715,7 +761,7 @@ public final class ShardReplica {
   }
 
   public Member self() {
-    return prepared.config.self();
+    return loaded.config.self();
   }
 
   public ServedFiles servedFiles() {
@@ -742,16 +788,24 @@ public final class ShardReplica {
 
   /** What was cut from the log at startup, for the operator. */
   public List<LogCheck.Repair> repairs() {
-    return prepared.log.repairs();
+    return loaded.log.repairs();
   }
 
   public List<ReplicaMetric> metrics() {
     return metrics;
   }
 
-  /** For tests that take one step of a repair by hand. */
-  LoadedReplica prepared() {
-    return prepared;
+  SnapshotTaker snapshots() {
+    return storage.snapshots();
+  }
+
+  /** Makes the background loops look for work, such as a requested snapshot, at once. */
+  void wakeLoops() {
+    signals.stateChanged();
+  }
+
+  LoadedReplica loaded() {
+    return loaded;
   }
 
   RaftGroupClient raft() {
@@ -767,11 +821,11 @@ public final class ShardReplica {
   void prepareStop() {
     closed.set(true);
     batcher.close();
-    tasks.forEach(PeriodicTask::close);
+    tasks.forEach(task -> task.closeWithin(ReplicaLoops.STOP_TIMEOUT));
     maintenance.close();
-    stallChecks.close();
-    prepared.installer.stop();
-    prepared.machine.prepareStop();
+    stallChecks.closeWithin(ReplicaLoops.STOP_TIMEOUT);
+    loaded.installer.stop();
+    loaded.machine.prepareStop();
   }
 
   /** Call after Ratis has stopped; writes the commit mark if the stop was clean. */
@@ -779,11 +833,11 @@ public final class ShardReplica {
     try {
       if (isClean && !fatal.hasFailed()) {
         maintenance.writeLastMark(
-            prepared.machine.getLastAppliedTermIndex(), ForcedIndex.of(raft.division()));
+            loaded.machine.getLastAppliedTermIndex(), ForcedIndex.of(raft.division()));
       }
     } finally {
-      prepared.hashes.close();
-      prepared.close();
+      loaded.hashes.close();
+      loaded.close();
     }
   }
 }

@@ -21,23 +21,34 @@ import org.slf4j.LoggerFactory;
 final class ShardSettings {
   private static final Logger LOG = LoggerFactory.getLogger(ShardSettings.class);
 
-  private final LoadedReplica prepared;
+  private final int shard;
+  private final int bootstrapShards;
+  private final Settings firstSettings;
   private final Shard storage;
   private final RaftGroupClient raft;
   private final BooleanSupplier mayBegin;
+  private final Runnable afterFirstSettings;
   private final AtomicBoolean proposing = new AtomicBoolean();
   private final AtomicBoolean changing = new AtomicBoolean();
 
-  ShardSettings(LoadedReplica prepared, RaftGroupClient raft, BooleanSupplier mayBegin) {
-    this.prepared = prepared;
-    this.storage = prepared.storage;
+  ShardSettings(
+      ReplicaConfig config,
+      Shard storage,
+      RaftGroupClient raft,
+      BooleanSupplier mayBegin,
+      Runnable afterFirstSettings) {
+    this.shard = config.shard();
+    this.bootstrapShards = config.policy().shards();
+    this.firstSettings = config.firstSettings();
+    this.storage = storage;
     this.raft = raft;
     this.mayBegin = mayBegin;
+    this.afterFirstSettings = afterFirstSettings;
   }
 
   /** Proposes the first settings. On the thread of {@link ReplicaMaintenance}. */
   void check(boolean isCaughtUp) {
-    if (prepared.config.shard() != 0 || !mayBegin.getAsBoolean()) {
+    if (shard != 0 || !mayBegin.getAsBoolean()) {
       return;
     }
     Settings present = storage.settings();
@@ -50,13 +61,15 @@ final class ShardSettings {
 
   /** Shards that were never split learn their share of the exemplars from the settings alone. */
   private SettingsChange missingShards(Settings present) {
-    int shards = prepared.config.policy().shards();
-    return present.ingest().shards() >= shards
+    return present.ingest().shards() >= bootstrapShards
         ? SettingsChange.NONE
-        : SettingsChange.of(Settings.SHARDS, shards);
+        : SettingsChange.of(Settings.SHARDS, bootstrapShards);
   }
 
-  /** After an upgrade. If it fails, the next check tries again. */
+  /**
+   * Adds the number of shards to settings that an earlier release wrote without it. After a
+   * failure, the next check tries again.
+   */
   private void recordShards(Settings present) {
     SettingsChange missing = missingShards(present);
     if (!missing.equals(SettingsChange.NONE) && raft.leads()) {
@@ -71,7 +84,7 @@ final class ShardSettings {
             && raft.division().getInfo().isLeaderReady()
             && proposing.compareAndSet(false, true);
     if (mine) {
-      Settings wanted = prepared.config.firstSettings().knownAt(storage.clusterVersion());
+      Settings wanted = firstSettings.knownAt(storage.clusterVersion());
       raft.submit(
           RaftEntry.of(new LogCommand.Configure(missingShards(wanted).over(wanted))),
           failure -> {
@@ -80,7 +93,7 @@ final class ShardSettings {
             }
             proposing.set(false);
             if (failure == null) {
-              prepared.wake.run();
+              afterFirstSettings.run();
             }
           });
     }

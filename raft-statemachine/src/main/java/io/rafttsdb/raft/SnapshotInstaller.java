@@ -1,7 +1,7 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.fault.ReplicaFaultListener;
-import io.rafttsdb.raft.schedule.PeriodicTask;
+import io.rafttsdb.raft.schedule.ReplicaLoops;
 import io.rafttsdb.raft.schedule.ShardLogContext;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
@@ -281,7 +281,20 @@ final class SnapshotInstaller {
     Thread thread = puller;
     if (thread != null) {
       thread.interrupt();
-      PeriodicTask.awaitEnd(thread);
+      awaitEnd(thread);
+    }
+  }
+
+  private static void awaitEnd(Thread thread) {
+    try {
+      if (!thread.join(ReplicaLoops.STOP_TIMEOUT)) {
+        LOG.warn(
+            "thread {} did not stop within {} s",
+            thread.getName(),
+            ReplicaLoops.STOP_TIMEOUT.toSeconds());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.check.ConsistencyCheck;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.FailureText;
@@ -21,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * <p>After a crash the node starts from its newest snapshot; if that is its own, the divergence is
  * found again. Single-threaded.
  */
-final class StateReplacement {
+final class StateReplacement implements ConsistencyCheck.Replacement<Member> {
   private static final Logger LOG = LoggerFactory.getLogger(StateReplacement.class);
   private static final Duration BACK_OFF_MIN = Duration.ofSeconds(1);
   private static final Duration BACK_OFF_MAX = Duration.ofSeconds(30);
@@ -33,18 +34,20 @@ final class StateReplacement {
   private Duration retry = BACK_OFF_MIN;
   private long notBeforeNanos = System.nanoTime();
 
-  StateReplacement(LoadedReplica prepared, RaftGroupClient raft) {
-    this.storage = prepared.storage;
+  StateReplacement(
+      Shard storage, RaftGroupClient raft, SnapshotSource source, SnapshotInstaller installer) {
+    this.storage = storage;
     this.raft = raft;
-    this.installer = prepared.installer;
-    this.source = prepared.setup.source();
+    this.installer = installer;
+    this.source = source;
   }
 
   /**
    * Tries to fetch a snapshot that includes the entry {@code index}, unless it is too soon after a
    * failure. True once a restart will load the majority's state.
    */
-  boolean step(List<Member> majority, long index) throws InterruptedException {
+  @Override
+  public boolean step(List<Member> majority, long index) throws InterruptedException {
     if (System.nanoTime() - notBeforeNanos < 0) {
       return false;
     }

@@ -98,7 +98,7 @@ class BlocksClusterTest {
     }
     Map<Labels, List<Long>> all = new TreeMap<>();
     Selection everything = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
-    try (SelectedSeries selected = replica.prepared().storage.select(List.of(everything), 1000)) {
+    try (SelectedSeries selected = replica.loaded().storage.select(List.of(everything), 1000)) {
       for (SeriesView view : selected.series().getFirst()) {
         List<Long> values = new ArrayList<>();
         SampleCursor cursor = view.samples();

@@ -135,7 +135,7 @@ class BlocksInstallTest {
     awaitBlocks(parts(cluster.leader()).size());
     cluster.assertEqualStates();
     Selection all = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
-    try (SelectedSeries selected = back.prepared().storage.select(List.of(all), 10_000)) {
+    try (SelectedSeries selected = back.loaded().storage.select(List.of(all), 10_000)) {
       for (SeriesView series : selected.series().getFirst()) {
         if ("m".equals(series.labels().get("__name__"))) {
           List<Long> values = new ArrayList<>();

@@ -121,7 +121,7 @@ class CatchUpTest {
     int absent = (cluster.leaderIndex() + 1) % 3;
     cluster.stop(absent);
     SampleBatch large = SnapshotTest.repeatsOfTheFirstSample();
-    SnapshotTaker taker = cluster.leader().prepared().storage.snapshots();
+    SnapshotTaker taker = cluster.leader().loaded().storage.snapshots();
     await()
         .atMost(TestCluster.PATIENCE)
         .pollInterval(Duration.ofMillis(1))
@@ -132,7 +132,7 @@ class CatchUpTest {
 
     ShardReplica back = cluster.start(absent);
     assertCaughtUp(absent);
-    assertThat(back.prepared().installer.installed.sum()).isZero();
+    assertThat(back.loaded().installer.installed.sum()).isZero();
   }
 
   /** Its snapshot, taken when it stopped, ends just before the next leader's log. */

@@ -43,7 +43,7 @@ class ConsistencyCheckTest {
   /** As though memory had lied: this replica alone gets another setting. */
   private void diverge(int node) {
     Settings other = new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 1 + node);
-    assertThat(cluster.replica(node).prepared().storage.configure(other)).isTrue();
+    assertThat(cluster.replica(node).loaded().storage.configure(other)).isTrue();
     write(1);
   }
 

@@ -57,7 +57,7 @@ class DamagedBlockTest {
 
   private static long count(ShardReplica replica) {
     long count = 0;
-    try (SelectedSeries selected = replica.prepared().storage.select(List.of(ALL), 10)) {
+    try (SelectedSeries selected = replica.loaded().storage.select(List.of(ALL), 10)) {
       for (SeriesView view : selected.series().getFirst()) {
         for (SampleCursor samples = view.samples(); samples.next(); ) {
           assertThat(samples.valueBits()).isEqualTo(count);
@@ -90,7 +90,7 @@ class DamagedBlockTest {
               .isEqualTo(metric(replica, "blocks"))
               .isPositive();
           assertThat(metric(replica, "blocks_pending")).isZero();
-          assertThat(ShardInternals.state(replica.prepared().storage).published().parts())
+          assertThat(ShardInternals.state(replica.loaded().storage).published().parts())
               .as("the oldest is read from its block")
               .noneMatch(part -> part.range().ulid().equals(oldest(replica).ulid()));
         });

@@ -41,7 +41,7 @@ class DecisionCheckTest {
 
   private void shiftRefs(int node) {
     cluster.assertEqualStates(); // so that the apply thread is idle
-    cluster.replica(node).prepared().storage.append(batch("only_on_" + node, 0, 1));
+    cluster.replica(node).loaded().storage.append(batch("only_on_" + node, 0, 1));
   }
 
   private static long refOf(ShardReplica replica, String series) {
@@ -191,7 +191,7 @@ class DecisionCheckTest {
         await()
             .atMost(PATIENCE)
             .until(() -> {
-              other.prepared().storage.snapshots().request(index);
+              other.loaded().storage.snapshots().request(index);
               return other.status().snapshotIndex() >= index;
             });
       }

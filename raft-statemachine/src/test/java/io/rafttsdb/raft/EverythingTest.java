@@ -343,7 +343,7 @@ class EverythingTest {
   private void checkSamples(ShardReplica replica) {
     Map<Labels, NavigableMap<Long, Long>> all = new TreeMap<>();
     Selection everything = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
-    try (SelectedSeries selected = replica.prepared().storage.select(List.of(everything), 1000)) {
+    try (SelectedSeries selected = replica.loaded().storage.select(List.of(everything), 1000)) {
       for (SeriesView view : selected.series().getFirst()) {
         NavigableMap<Long, Long> samples = new TreeMap<>();
         SampleCursor cursor = view.samples();
@@ -380,7 +380,7 @@ class EverythingTest {
   private void checkByPromtool(int place) throws Exception {
     PromtoolDump promtool = PromtoolDump.orSkip();
     Path blocks = cluster.directory(place).resolve("blocks");
-    Shard storage = cluster.replica(place).prepared().storage;
+    Shard storage = cluster.replica(place).loaded().storage;
     String listed = promtool.list(blocks);
     Map<Labels, NavigableMap<Long, Long>> found = new TreeMap<>();
     for (ManifestPart part : storage.manifest().parts()) {

@@ -127,7 +127,7 @@ class ImportClusterTest {
     Matcher all = new Matcher(Matcher.Type.EQUAL, "__name__", "a");
     Selection selection = new Selection(List.of(all), Long.MIN_VALUE, Long.MAX_VALUE);
     long count = 0;
-    try (SelectedSeries selected = replica.prepared().storage.select(List.of(selection), 10)) {
+    try (SelectedSeries selected = replica.loaded().storage.select(List.of(selection), 10)) {
       for (SeriesView series : selected.series().getFirst()) {
         for (SampleCursor cursor = series.samples(); cursor.next(); ) {
           count++;

@@ -37,7 +37,7 @@ class InstallAfterMergeTest {
       awaitBlocksOfRanges(cluster, 1, 1);
       ShardReplica leader = cluster.leader();
       long index = leader.awaitReadable(PATIENCE);
-      leader.prepared().storage.snapshots().request(index);
+      leader.loaded().storage.snapshots().request(index);
       await().atMost(PATIENCE).until(() -> leader.status().snapshotIndex() >= index);
       writeRanges(cluster, 2);
       awaitBlocksOfRanges(cluster, 2, 1, 1);
@@ -59,7 +59,7 @@ class InstallAfterMergeTest {
         bytes +=
             leader.servedFiles().blockFiles(block).stream().mapToLong(BlockFile::sizeBytes).sum();
       }
-      BlockWork.Stats work = successor.prepared().storage.blocks().stats();
+      BlockWork.Stats work = successor.loaded().storage.blocks().stats();
       assertThat(work.pulledBytes()).isEqualTo(bytes);
       assertThat(work.built()).isZero();
       assertThat(cluster.failures).isEmpty();

@@ -32,12 +32,16 @@ class InterruptedInstallTest {
         cluster.write(batch("a", i, i));
       }
       long index = leader.status().appliedIndex();
-      leader.prepared().storage.snapshots().request(index);
+      leader.loaded().storage.snapshots().request(index);
       await().atMost(PATIENCE).until(() -> leader.status().snapshotIndex() >= index);
 
       LoadedReplica stopped =
           new LoadedReplica(
-              StartupCheck.of(cluster.setup(behind)), TestCluster.names(), (reason, cause) -> {});
+              StartupCheck.of(cluster.setup(behind)),
+              null,
+              TestCluster.names(),
+              (reason, cause) -> {},
+              () -> {});
       RemoteShard remote = new PeersInProcess(_ -> leader.servedFiles()).of(leader.self());
       stopped.storage.pull(remote, List.of(remote), 0).close();
       stopped.close();
@@ -78,20 +82,23 @@ class InterruptedInstallTest {
       while (leader.raft().firstLogIndex() < stoppedAt + 5 || other.status().snapshotIndex() < 0) {
         cluster.write(batch("a", ++written, 1));
       }
-      other.prepared().storage.snapshots().end();
+      other.loaded().storage.snapshots().end();
       cluster.write(batch("a", ++written, 1));
       cluster.write(batch("a", ++written, 1));
       long last = leader.status().appliedIndex();
       await()
           .atMost(PATIENCE)
           .until(() -> {
-            leader.prepared().storage.snapshots().request(last);
+            leader.loaded().storage.snapshots().request(last);
             return leader.status().snapshotIndex() >= last;
           });
       ShardReplica replica = cluster.start(behind);
       await().atMost(PATIENCE).until(() -> replica.status().appliedIndex() >= last);
 
-      StateReplacement repair = new StateReplacement(replica.prepared(), replica.raft());
+      LoadedReplica parts = replica.loaded();
+      StateReplacement repair =
+          new StateReplacement(
+              parts.storage, replica.raft(), parts.setup.source(), parts.installer);
       assertThat(repair.step(List.of(other.self()), stoppedAt)).isFalse();
       assertThat(replica.status().snapshotIndex()).isGreaterThanOrEqualTo(last);
     }

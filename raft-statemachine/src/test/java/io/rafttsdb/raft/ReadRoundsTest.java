@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -126,6 +128,20 @@ class ReadRoundsTest {
     }
   }
 
+  /** Blocks the apply thread of a follower, after one more entry, until the future completes. */
+  private static void holdApply(
+      TestCluster cluster, ShardReplica follower, CompletableFuture<Boolean> until)
+      throws Exception {
+    cluster.nodes.get(follower.self()).watchPlacement(until::join);
+    Transaction.Change change = new Transaction.Change(KeyValue.PLACEMENT_KEY, "table");
+    var _ =
+        cluster
+            .leader()
+            .proposals()
+            .commit(new Transaction(List.of(), List.of(change), null))
+            .get();
+  }
+
   @Test
   void aNodeThatIsShortOfCpuWaitsForItsSlowApply() throws Exception {
     try (TestCluster cluster = withoutHeartbeats(3)) {
@@ -134,9 +150,8 @@ class ReadRoundsTest {
       ShardReplica follower = cluster.replica((cluster.leaderIndex() + 1) % 3);
       awaitConfirmed(follower);
       CompletableFuture<Boolean> mayApply = new CompletableFuture<>();
-      follower.prepared().applier.afterChange = mayApply::join;
       try {
-        var _ = cluster.leader().proposals().freeze(follower.newUlid()).get();
+        holdApply(cluster, follower, mayApply);
         cluster.write(TestCluster.batch("a", 1, 1));
         await("a brief read finds the lag")
             .atMost(TestCluster.PATIENCE)
@@ -161,9 +176,8 @@ class ReadRoundsTest {
       cluster.startAll().awaitReady();
       ShardReplica follower = cluster.replica((cluster.leaderIndex() + 1) % 3);
       CompletableFuture<Boolean> mayApply = new CompletableFuture<>();
-      follower.prepared().applier.afterChange = mayApply::join;
       try {
-        var _ = cluster.leader().proposals().freeze(follower.newUlid()).get();
+        holdApply(cluster, follower, mayApply);
         cluster.write(TestCluster.batch("a", 1, 1));
         for (int i = 0; i < 20; i++) {
           assertThat(ShardReplica.confirmTogether(List.of(follower), Duration.ofMillis(60)))

@@ -137,13 +137,13 @@ class ReplicaCopyTest {
           });
       var _ = Thread.startVirtualThread(joining);
       try {
-        await().atMost(PATIENCE).until(() -> successor.prepared().isAwaited.getAsBoolean());
+        await().atMost(PATIENCE).until(() -> successor.loaded().handle.awaitsSelf());
       } finally {
         cluster.answers.release();
       }
 
       assertThat(joining).succeedsWithin(PATIENCE);
-      assertThat(successor.prepared().installer.installedIndex()).isGreaterThanOrEqualTo(index);
+      assertThat(successor.loaded().installer.installedIndex()).isGreaterThanOrEqualTo(index);
     }
   }
 
@@ -160,8 +160,8 @@ class ReplicaCopyTest {
     cluster.write(batch.build());
     ShardReplica leader = cluster.leader();
     long index = leader.awaitReadable(PATIENCE);
-    leader.prepared().storage.snapshots().request(index);
-    leader.prepared().wake.run();
+    leader.loaded().storage.snapshots().request(index);
+    leader.wakeLoops();
     await().atMost(PATIENCE).until(() -> leader.status().snapshotIndex() >= index);
     return index;
   }

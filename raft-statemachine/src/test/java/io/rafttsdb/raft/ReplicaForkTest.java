@@ -113,6 +113,6 @@ final class ReplicaForkTest {
       samples.sample(1_700_000_000_000L + i, i);
     }
     cluster.write(samples.build());
-    int _ = cluster.leader().prepared().storage.flushChunks();
+    int _ = cluster.leader().loaded().storage.flushChunks();
   }
 }

@@ -93,7 +93,7 @@ class ShardsTest {
 
     node.stop(0);
     node.stop(2);
-    assertThat(before.get(1).prepared().share()).isEqualTo(0.5);
+    assertThat(before.get(1).loaded().share.factor()).isEqualTo(0.5);
     assertThat(before.get(1).awaitReadable(PATIENCE)).isPositive();
     // A request that began before the stop may still look at the replica.
     assertThat(before.get(2).status().ready()).isFalse();
@@ -105,8 +105,7 @@ class ShardsTest {
     assertThatThrownBy(() -> before.getFirst().awaitReadable(PATIENCE))
         .isInstanceOf(ReplicaFailure.Unavailable.class);
     assertThat(
-            node.add(
-                List.of(before.get(0).prepared().setup, before.get(2).prepared().setup), Map.of()))
+            node.add(List.of(before.get(0).loaded().setup, before.get(2).loaded().setup), Map.of()))
         .isEmpty();
 
     for (int shard = 0; shard < SHARDS; shard++) {
@@ -114,7 +113,7 @@ class ShardsTest {
     }
     assertEachShardHas(2);
     assertThat(node.replica(1)).containsSame(before.get(1));
-    assertThat(before.get(1).prepared().share()).isEqualTo(0.25);
+    assertThat(before.get(1).loaded().share.factor()).isEqualTo(0.25);
     assertThat(failures).isEmpty();
   }
 

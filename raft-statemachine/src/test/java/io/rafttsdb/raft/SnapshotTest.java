@@ -132,7 +132,7 @@ class SnapshotTest {
     SampleBatch large = repeatsOfTheFirstSample();
     for (int start = 0; start < 2; start++) {
       long first = firstIndexOfLog();
-      SnapshotTaker taker = cluster.replica(0).prepared().storage.snapshots();
+      SnapshotTaker taker = cluster.replica(0).loaded().storage.snapshots();
       await()
           .atMost(TestCluster.PATIENCE)
           .pollInterval(Duration.ofMillis(1))

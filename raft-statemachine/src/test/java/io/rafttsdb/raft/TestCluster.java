@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
@@ -71,6 +72,9 @@ final class TestCluster implements AutoCloseable {
   volatile boolean withholdSnapshots;
   volatile boolean withholdDigests;
   volatile boolean isShortOfCpu;
+
+  /** The node that each member was last started as. */
+  final Map<Member, RaftNode> nodes = new ConcurrentHashMap<>();
 
   /** As long as a test has it, who asks another node for files waits. */
   final Semaphore answers = new Semaphore(1);
@@ -175,6 +179,7 @@ final class TestCluster implements AutoCloseable {
             null);
     node.watchCpu(() -> isShortOfCpu);
     ShardReplica replica = node.shards().getFirst();
+    nodes.put(replica.self(), node);
     replicas[i] = replica;
     return replica;
   }
@@ -331,7 +336,7 @@ final class TestCluster implements AutoCloseable {
 
   /** No entry may be under way: only the apply thread may freeze. */
   static String stateHash(ShardReplica replica) {
-    try (ShardSnapshot snapshot = replica.prepared().storage.snapshot()) {
+    try (ShardSnapshot snapshot = replica.loaded().storage.snapshot()) {
       return HexFormat.of().formatHex(snapshot.stateHash());
     }
   }

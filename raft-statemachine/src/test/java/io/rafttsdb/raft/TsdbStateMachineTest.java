@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Integration
 class TsdbStateMachineTest {
   @TempDir private Path root;
-  private LoadedReplica prepared;
+  private LoadedReplica loaded;
   private TsdbStateMachine machine;
 
   @BeforeEach
@@ -56,19 +56,21 @@ class TsdbStateMachineTest {
         new ReportsInProcess(member -> {
           throw new IOException("nobody is there");
         });
-    prepared =
+    loaded =
         new LoadedReplica(
             StartupCheck.of(new ReplicaSetup(config, nobody, silent, () -> Long.MAX_VALUE)),
+            null,
             new UlidSource(InstantSource.system(), new SecureRandom(), () -> true),
             (reason, cause) -> {
               throw new AssertionError(reason, cause);
-            });
-    machine = prepared.machine;
+            },
+            () -> {});
+    machine = loaded.machine;
   }
 
   @AfterEach
   void close() throws IOException {
-    prepared.close();
+    loaded.close();
   }
 
   /** Each answer is there at once, and none waits for an index. */
@@ -81,10 +83,10 @@ class TsdbStateMachineTest {
   /** It would write into a directory that is by then another replica's. */
   @Test
   void noDownloadBeginsWhileTheReplicaStops() {
-    prepared.installer.stop();
+    loaded.installer.stop();
 
-    assertThat(prepared.installer.install(null, 5)).isCompletedExceptionally();
-    assertThat(prepared.installer.failed.sum()).isZero();
+    assertThat(loaded.installer.install(null, 5)).isCompletedExceptionally();
+    assertThat(loaded.installer.failed.sum()).isZero();
   }
 
   /** As a value, by which no leader is deposed. */

@@ -50,11 +50,25 @@ public final class CommandApplier {
   /** See {@code ShardReplica.takeOldestWrittenMs}. */
   public final AtomicLong oldestWrittenMs = new AtomicLong(Long.MAX_VALUE);
 
-  /** Called after a command that may make background work due; never for samples or rules. */
-  public volatile Runnable afterChange = () -> {};
+  private final Runnable afterChange;
+  private final Runnable afterPlacementChange;
 
-  /** Called after an entry that may have sealed the shard, or changed the placement table. */
-  public volatile Runnable afterPlacementChange = () -> {};
+  /** For a replay in which no background work runs. */
+  public CommandApplier() {
+    this(() -> {}, () -> {});
+  }
+
+  /**
+   * Both callbacks run on the apply thread, after the entry has been published.
+   *
+   * @param afterChange follows a command that may make background work due; never samples or rules
+   * @param afterPlacementChange follows an entry that may have sealed the shard, or changed the
+   *     placement table
+   */
+  public CommandApplier(Runnable afterChange, Runnable afterPlacementChange) {
+    this.afterChange = afterChange;
+    this.afterPlacementChange = afterPlacementChange;
+  }
 
   public AppliedEntry apply(Shard tsdb, long index, LogCommand command) {
     AppliedEntry applied =
@@ -78,7 +92,10 @@ public final class CommandApplier {
                 .anyMatch(change -> change.key().equals(KeyValue.PLACEMENT_KEY)));
   }
 
-  /** Nothing that a child inherits may change under a seal: replicas fork at different entries. */
+  /**
+   * Whether a command is applied to a sealed shard. Invariant: nothing that a child inherits
+   * changes after the seal, since the replicas fork at different entries.
+   */
   private static boolean passesSeal(Shard tsdb, LogCommand command) {
     return switch (command) {
       case LogCommand.Append _, LogCommand.Commit _ -> true; // the shard judges each request
@@ -189,7 +206,7 @@ public final class CommandApplier {
     if (result instanceof CommandResult.Refused) {
       commandsRefused.increment();
     }
-    // The version rises one step at a time; only the last step is news.
+    // The version rises one step at a time, and only the last step is logged.
     boolean isStep =
         command instanceof LogCommand.ClusterVersion(int version)
             && version < ClusterVersions.KNOWN;

@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Notices, while the log is applied, that this replica decides differently from the leader that
- * wrote it. Either of them may be wrong; {@code DecisionCheck} finds out which. Written by the
+ * wrote it. Either of them may be wrong; {@link DecisionCheck} finds out which. Written by the
  * apply thread, read by any.
  */
 public final class StampWatch {
@@ -18,18 +18,21 @@ public final class StampWatch {
   public static final long NEVER = -1;
 
   private final Shard storage;
+  private final Runnable wake;
   private final AtomicLong stateNumber = new AtomicLong();
   private volatile long matchedIndex = NEVER;
   private volatile long firstDifferedIndex = NEVER;
   private volatile long differedIndex = NEVER;
-  private volatile Runnable wake = () -> {};
 
+  /** For a replay in which no check runs. */
   public StampWatch(Shard storage) {
-    this.storage = storage;
+    this(storage, () -> {});
   }
 
-  public void wakes(Runnable check) {
-    wake = check;
+  /** {@code wake} is called whenever the {@link DecisionCheck} has something new to look at. */
+  public StampWatch(Shard storage, Runnable wake) {
+    this.storage = storage;
+    this.wake = wake;
   }
 
   /** Compares an entry's stamp, unless it is of an entry before the snapshot that was loaded. */
@@ -59,7 +62,10 @@ public final class StampWatch {
     wake.run();
   }
 
-  /** Call before and after a snapshot replaces the state: what was found of it no longer holds. */
+  /**
+   * Call before and after a snapshot replaces the state: earlier verdicts do not apply to the new
+   * one.
+   */
   public void stateChanges() {
     stateNumber.incrementAndGet();
     wake.run();

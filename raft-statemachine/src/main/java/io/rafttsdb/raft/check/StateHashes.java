@@ -26,15 +26,17 @@ public final class StateHashes {
   private record Waiting(Ulid name, ShardSnapshot snapshot, Runnable afterwards) {}
 
   private final AtomicReference<@Nullable Waiting> waiting = new AtomicReference<>();
+  private final Runnable wake;
   private volatile boolean hashing;
-  private volatile Runnable wake = () -> {};
+
   private volatile List<StateHash> known = List.of();
   private volatile double hashSeconds;
   public final LongAdder skipped = new LongAdder(); // another state was in progress
   public final LongAdder failed = new LongAdder(); // could not be read
 
-  public void wakes(Runnable hasher) {
-    wake = hasher;
+  /** {@code wake} is called when a state has been queued for {@link #hashNext}. */
+  public StateHashes(Runnable wake) {
+    this.wake = wake;
   }
 
   /** Apply thread, between two entries: takes a snapshot, unless the state is skipped. */

@@ -1,4 +1,7 @@
-/** What a replica knows about its own soundness: hashes, digests and the rounds of its scrub. */
+/**
+ * Finds out whether a replica is sound: compares its digests and state hashes with those of the
+ * other members, and schedules the scrub of its blocks.
+ */
 @NullMarked
 package io.rafttsdb.raft.check;
 

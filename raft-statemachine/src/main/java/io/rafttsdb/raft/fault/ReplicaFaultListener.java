@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reports the first failure that ends the replica, and remembers that there was one. */
-public final class ReplicaFaultListener {
+public final class ReplicaFaultListener implements FatalHandler {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaFaultListener.class);
 
   private final FatalHandler handler;
@@ -17,6 +17,7 @@ public final class ReplicaFaultListener {
     this.handler = handler;
   }
 
+  @Override
   public void fatal(String reason, @Nullable Throwable cause) {
     if (failed.compareAndSet(false, true)) {
       LOG.error("fatal error, stopping the replica: {}", reason, cause);

@@ -52,8 +52,8 @@ public final class StallDetector {
     return reason;
   }
 
-  /** To be called after each {@link #INTERVAL}; always false, as {@code PeriodicTask} expects. */
-  public boolean check() {
+  /** Call once in each {@link #INTERVAL}. */
+  public void check() {
     Progress now = progress.get();
     boolean logWaits = now.last > now.forced && now.forced == before.forced;
     logChecks = logWaits ? logChecks + 1 : 0;
@@ -73,7 +73,6 @@ public final class StallDetector {
       LOG.warn("stepping down as leader: {}", reason);
       stepDown.run();
     }
-    return false;
   }
 
   private void report(String found) {

@@ -28,7 +28,10 @@ public final class LoopFailures {
     return new LoopFailures(byLoop, handler);
   }
 
-  /** Returns whether it did. A stack overflow is never fatal, since a user's input can cause it. */
+  /**
+   * Ends the node if the failure is fatal, and returns whether it was. A stack overflow is never
+   * fatal, since a user's input can cause it.
+   */
   boolean endNodeIfFatal(String loop, Throwable failure) {
     if (fatal == null || !(failure instanceof Error) || failure instanceof StackOverflowError) {
       return false;

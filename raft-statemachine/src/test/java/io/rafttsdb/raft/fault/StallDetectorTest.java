@@ -16,7 +16,7 @@ final class StallDetectorTest {
   private void check(int times, IntFunction<Progress> progress) {
     for (int i = 0; i < times; i++) {
       now = progress.apply(i);
-      assertThat(stallDetector.check()).isFalse();
+      stallDetector.check();
     }
   }
 

@@ -1,11 +1,8 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.check;
 
 import io.rafttsdb.command.Stamp;
-import io.rafttsdb.raft.DigestPoll.Verdict;
-import io.rafttsdb.raft.ReplicaFailure.NotLeader;
-import io.rafttsdb.raft.ReplicaFailure.Unavailable;
-import io.rafttsdb.raft.check.DigestReport;
-import io.rafttsdb.raft.check.StampWatch;
+import io.rafttsdb.raft.check.DigestPoll.Verdict;
+import io.rafttsdb.raft.schedule.Wakeup;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.Decisions;
 import io.rafttsdb.storage.api.FailureText;
@@ -14,11 +11,10 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>One thread runs {@link #round}; the other methods are thread-safe.
  */
-final class DecisionCheck {
+public final class DecisionCheck<M extends Peer> {
   private static final Logger LOG = LoggerFactory.getLogger(DecisionCheck.class);
 
   private static final Duration PERIOD = Duration.ofSeconds(1);
@@ -59,45 +55,45 @@ final class DecisionCheck {
 
   private static final long NONE = -1;
 
-  private final Member self;
+  private final M self;
   private final Shard storage;
   private final StampWatch stamps;
-  private final PeerReports peers;
-  private final RaftGroupClient raft;
-  private final RaftGroupAdmin membership;
-  private final ConsistencyCheck healing;
+
+  private final PeerGroup<M> group;
+  private final ConsistencyCheck<M> consistency;
   private final BooleanSupplier isCaughtUp;
-  private final Semaphore woken = new Semaphore(0);
+  private final Wakeup wakeup;
 
   /** The members with a question under way; each gets one at a time. */
-  private final Set<Member> asked = ConcurrentHashMap.newKeySet();
+  private final Set<M> asked = ConcurrentHashMap.newKeySet();
 
   /** Why the last question to a member has failed, if it has. */
-  private final Map<Member, String> failures = new ConcurrentHashMap<>();
+  private final Map<M, String> failures = new ConcurrentHashMap<>();
 
   /** An entry at which a member that asked this one had another digest. */
   private final AtomicLong disputedIndex = new AtomicLong(NONE);
 
   private volatile long verifiedState = NONE; // a state number of the StampWatch
   private volatile @Nullable Decisions agreed;
-  private volatile long decidedIndex = NONE; // differing stamps up to here are dealt with
+  private volatile long decidedIndex = NONE; // a majority agreed here, so earlier stamps are moot
   private volatile boolean isSplit;
   private volatile String warning = "";
 
   // Owned by the thread of the rounds.
-  private @Nullable Poll poll;
-  private boolean isOpen;
+  private @Nullable Poll<M> poll;
+  private boolean isOpen; // whether that poll still lacks a verdict
   private long askedNanos = System.nanoTime() - PERIOD.toNanos();
   private long lookedNanos = askedNanos;
   private long decidedNanos = System.nanoTime();
   private long seenStampIndex = StampWatch.NEVER;
   private boolean hasBegun;
-  private boolean led;
+  private boolean led; // whether this node was the leader in the last round
   private @Nullable Decisions outvoted;
-  private final Set<Member> reported = new HashSet<>();
+  private final Set<M> reported = new HashSet<>();
 
   /** {@code state} is the number of the state whose digest is compared. */
-  private record Poll(DigestPoll votes, long state, Occasion occasion, long startNanos) {}
+  private record Poll<M extends Peer>(
+      DigestPoll<M> votes, long state, Occasion occasion, long startNanos) {}
 
   private enum Occasion {
     /** At this replica's newest entry. */
@@ -106,49 +102,47 @@ final class DecisionCheck {
     DISPUTE
   }
 
-  /** {@code isCaughtUp} tells whether the log that was committed at the start is applied. */
-  DecisionCheck(
-      LoadedReplica prepared,
-      RaftGroupClient raft,
-      RaftGroupAdmin membership,
-      ConsistencyCheck healing,
-      BooleanSupplier isCaughtUp) {
-    this.self = prepared.config.self();
-    this.storage = prepared.storage;
-    this.stamps = prepared.stamps;
-    this.peers = prepared.setup.reports();
-    this.raft = raft;
-    this.membership = membership;
-    this.healing = healing;
+  /**
+   * Creates the check of one replica.
+   *
+   * @param isCaughtUp whether the log that was committed at the start is applied
+   * @param wakeup of the loop that calls {@link #round}
+   */
+  public DecisionCheck(
+      PeerGroup<M> group,
+      Shard storage,
+      StampWatch stamps,
+      ConsistencyCheck<M> consistency,
+      BooleanSupplier isCaughtUp,
+      Wakeup wakeup) {
+    this.self = group.self();
+    this.group = group;
+    this.storage = storage;
+    this.stamps = stamps;
+    this.consistency = consistency;
     this.isCaughtUp = isCaughtUp;
-    stamps.wakes(this::wake);
-  }
-
-  void wake() {
-    if (woken.availablePermits() == 0) {
-      woken.release();
-    }
+    this.wakeup = wakeup;
   }
 
   /** Whether this replica may take writes as leader, and call itself ready. */
-  boolean isTrusted() {
-    return storage.decisions() == null || (isVerified() && !hasOpenDifference()) || raft.isAlone();
+  public boolean isTrusted() {
+    return storage.decisions() == null || (isVerified() && !hasOpenDifference()) || group.isAlone();
   }
 
   /** Whether there is a sign that this replica's state is wrong, so that it must not answer. */
-  boolean isInDoubt() {
-    return (hasOpenDifference() || (isSplit && !isVerified())) && !raft.isAlone();
+  public boolean isInDoubt() {
+    return (hasOpenDifference() || (isSplit && !isVerified())) && !group.isAlone();
   }
 
   /**
-   * What a replica that is not trusted waits for. Digests travel over HTTP, so it may follow a
-   * leader and still get no answer.
+   * Describes what a replica that is not trusted waits for. Digests travel over HTTP and not over
+   * Raft, so a replica may follow a leader and still get no answer.
    */
-  String waitingFor() {
+  public String waitingFor() {
     StringBuilder text =
         new StringBuilder(
             "waiting for a majority to confirm that this node's state matches theirs");
-    for (Member voter : membership.present().voters()) {
+    for (M voter : group.voters()) {
       String failure = failures.get(voter);
       if (failure != null) {
         text.append("; can't ask ").append(voter.name());
@@ -169,36 +163,36 @@ final class DecisionCheck {
   }
 
   /** Whether the voters have different digests, and none has a majority. */
-  boolean isSplit() {
+  public boolean isSplit() {
     return isSplit;
   }
 
   /** The refs below this one stand for the same series on a majority. */
-  long agreedNextRef() {
+  public long agreedNextRef() {
     Decisions last = agreed;
-    return raft.isAlone() ? Long.MAX_VALUE : last == null ? 0 : last.nextRef();
+    return group.isAlone() ? Long.MAX_VALUE : last == null ? 0 : last.nextRef();
   }
 
-  /** What an only voter found when it replayed its log differently; empty if nothing. */
-  String warning() {
+  /** The warning of a sole voter whose replay differed from the first apply; otherwise empty. */
+  public String warning() {
     return warning;
   }
 
   /** Answers a member that has this digest after this entry. */
-  DigestReport report(Stamp theirs) {
+  public DigestReport report(Stamp theirs) {
     long applied = storage.publishedIndex(); // read first: all digests up to it are recorded
     Decisions own = storage.decisionsAt(theirs.index());
     if (own != null && own.digest() != theirs.digest()) {
       disputedIndex.set(own.index());
-      wake();
+      wakeup.wake();
     }
     OptionalLong digest = own == null ? OptionalLong.empty() : OptionalLong.of(own.digest());
-    return new DigestReport(applied, digest, isVerified() && !healing.isDiverged());
+    return new DigestReport(applied, digest, isVerified() && !consistency.isDiverged());
   }
 
-  /** One round, with its own pause. */
-  boolean round() throws InterruptedException {
-    if (healing.isDiverged()) {
+  /** Runs one round, and returns the pause after it. */
+  public Duration round() throws InterruptedException {
+    if (consistency.isDiverged()) {
       askForSnapshots();
     } else if (isCaughtUp.getAsBoolean()) {
       if (!hasBegun) {
@@ -207,21 +201,20 @@ final class DecisionCheck {
       }
       compare();
     }
-    boolean _ = woken.tryAcquire(pauseNanos(), TimeUnit.NANOSECONDS);
-    return true;
+    return Duration.ofNanos(pauseNanos());
   }
 
   private long pauseNanos() {
     boolean isUrgent = !isVerified() || hasOpenDifference() || disputedIndex.get() != NONE;
     // Catching up wakes this thread. Polling for it would take the CPU time that an election needs.
-    if (healing.isDiverged() || isSplit || !isCaughtUp.getAsBoolean()) {
+    if (consistency.isDiverged() || isSplit || !isCaughtUp.getAsBoolean()) {
       return PERIOD.toNanos();
     }
     if (!isUrgent && !isOpen) {
       // A routine pause within the last poll does not postpone the next one.
       return PERIOD.toNanos() - Math.min(System.nanoTime() - lookedNanos, ROUTINE_PAUSE.toNanos());
     }
-    Poll present = poll;
+    Poll<M> present = poll;
     boolean isRoutine = !isUrgent && present != null && !present.votes.hasDifferingVoters();
     Duration shortest = isRoutine ? ROUTINE_PAUSE : URGENT_PAUSE;
     // An unverified replica backs off over all its polls, the others over the present one.
@@ -237,17 +230,16 @@ final class DecisionCheck {
       verifiedState = state; // the first digest will cover this state
       return;
     }
-    boolean leads = raft.division().getInfo().isLeader();
+    boolean leads = group.isLeader();
     boolean isNewLeader = leads && !led;
     led = leads;
-    if (poll != null
-        && (poll.state != state || !poll.votes.isAmong(membership.present().voters()))) {
+    if (poll != null && (poll.state != state || !poll.votes.isAmong(group.voters()))) {
       poll = null;
       isOpen = false;
     } else if (poll != null) {
       count(poll);
     }
-    if (healing.isDiverged()) {
+    if (consistency.isDiverged()) {
       return;
     }
     long now = System.nanoTime();
@@ -259,7 +251,7 @@ final class DecisionCheck {
     if (isNewLeader || !isOpen) {
       begin(own, state, isNewLeader, now);
     }
-    Poll present = poll;
+    Poll<M> present = poll;
     if (present != null && isOpen) {
       ask(present.votes);
       count(present); // an only voter needs no answer
@@ -272,13 +264,13 @@ final class DecisionCheck {
     if (isUrgent || now - lookedNanos >= PERIOD.toNanos() / 2) {
       lookedNanos = now;
       if (isUrgent || isSplit || isUnconfirmed(own)) {
-        open(new Poll(votes(own), state, Occasion.OWN, now));
+        open(new Poll<>(votes(own), state, Occasion.OWN, now));
         return;
       }
     }
     Decisions disputed = storage.decisionsAt(disputedIndex.getAndSet(NONE));
     if (disputed != null && !isSplit) {
-      open(new Poll(votes(disputed), state, Occasion.DISPUTE, now));
+      open(new Poll<>(votes(disputed), state, Occasion.DISPUTE, now));
     }
   }
 
@@ -290,21 +282,21 @@ final class DecisionCheck {
     return !followsStamps && (last == null || last.digest() != own.digest());
   }
 
-  private DigestPoll votes(Decisions own) {
-    return new DigestPoll(self, own, membership.present().voters());
+  private DigestPoll<M> votes(Decisions own) {
+    return new DigestPoll<>(self, own, group.voters());
   }
 
-  private void open(Poll next) {
+  private void open(Poll<M> next) {
     poll = next;
     isOpen = true;
   }
 
   /** Asks the members that have not answered, without waiting for them. */
-  private void ask(DigestPoll votes) {
+  private void ask(DigestPoll<M> votes) {
     askedNanos = System.nanoTime();
-    List<Member> polled = polled();
+    List<M> polled = polled();
     failures.keySet().retainAll(polled);
-    for (Member member : polled) {
+    for (M member : polled) {
       if (votes.awaits(member) && asked.add(member)) {
         Thread.ofVirtual().name(self.name() + "-digest").start(() -> ask(votes, member));
       }
@@ -312,16 +304,16 @@ final class DecisionCheck {
   }
 
   /** Listeners count toward no verdict, and may be dozens, so only the leader checks on them. */
-  private List<Member> polled() {
-    return led ? membership.present().all() : membership.present().voters();
+  private List<M> polled() {
+    return led ? group.members() : group.voters();
   }
 
-  private void ask(DigestPoll votes, Member member) {
+  private void ask(DigestPoll<M> votes, M member) {
     try {
-      DigestReport report = peers.digestReport(member, Stamp.of(votes.own));
+      DigestReport report = group.digestReport(member, Stamp.of(votes.own));
       failures.remove(member);
-      if (votes.add(member, report) && !healing.isDiverged()) {
-        wake();
+      if (votes.add(member, report) && !consistency.isDiverged()) {
+        wakeup.wake();
       }
     } catch (IOException | InterruptedException e) {
       failures.put(member, FailureText.of(e));
@@ -332,15 +324,15 @@ final class DecisionCheck {
   }
 
   /** Acts on the answers so far. Late ones can still name a member that differs. */
-  private void count(Poll present) throws InterruptedException {
-    DigestPoll votes = present.votes;
-    // Before the verdict, which then counts at least the answers that these do.
+  private void count(Poll<M> present) throws InterruptedException {
+    DigestPoll<M> votes = present.votes;
+    // Answers arrive concurrently. These are read first, so that the verdict sees at least as many.
     boolean isOver =
         !votes.awaitsVoters() || System.nanoTime() - present.startNanos > PATIENCE.toNanos();
     boolean hasDifferingVoters = votes.hasDifferingVoters();
     boolean isUnanimous = votes.isUnanimous(polled());
     switch (votes.verdict()) {
-      case Verdict.Agreed _ -> {
+      case Verdict.Agreed<M> _ -> {
         if (isOpen) {
           agree(present);
         }
@@ -349,12 +341,12 @@ final class DecisionCheck {
           poll = null; // no late answer is left to count
         }
       }
-      case Verdict.Outvoted(List<Member> majority) -> {
+      case Verdict.Outvoted<M>(List<M> majority) -> {
         isSplit = false;
         outvoted = votes.own;
-        healing.outvoted(votes.own.index(), majority);
+        consistency.outvoted(votes.own.index(), majority);
       }
-      case Verdict.Undecided _ -> {
+      case Verdict.Undecided<M> _ -> {
         if (isOpen && isOver && hasDifferingVoters) {
           split(present);
         } else if (isOver && votes.isTooOld()) {
@@ -364,14 +356,14 @@ final class DecisionCheck {
     }
   }
 
-  private void agree(Poll present) {
+  private void agree(Poll<M> present) {
     Decisions own = present.votes.own;
     isOpen = false;
     decidedNanos = System.nanoTime();
     if (present.occasion == Occasion.DISPUTE) {
-      return; // says nothing about the entries since
+      return; // agreement at an earlier entry says nothing about the entries since
     }
-    if (hasOpenDifference() && raft.isAlone() && warning.isEmpty()) {
+    if (hasOpenDifference() && group.isAlone() && warning.isEmpty()) {
       warnAlone();
     }
     if (isSplit) {
@@ -397,15 +389,15 @@ final class DecisionCheck {
   }
 
   /** Reports the members that differ from a majority, and takes a snapshot for them to fetch. */
-  private void helpDiffering(Poll present) {
-    DigestPoll votes = present.votes;
+  private void helpDiffering(Poll<M> present) {
+    DigestPoll<M> votes = present.votes;
     reported.removeIf(votes::agrees);
-    for (Member member : votes.differing()) {
+    for (M member : votes.differing()) {
       if (present.occasion == Occasion.DISPUTE) {
         storage.snapshots().request(votes.own.index());
       }
       if (reported.add(member)) {
-        healing.statesDiffer();
+        consistency.statesDiffer();
         LOG.error(
             "at log entry {}, node {} has diverged from the majority; it repairs itself"
                 + " by downloading their data",
@@ -415,37 +407,40 @@ final class DecisionCheck {
     }
   }
 
-  private void split(Poll present) throws InterruptedException {
-    DigestPoll votes = present.votes;
+  private void split(Poll<M> present) throws InterruptedException {
+    DigestPoll<M> votes = present.votes;
     isOpen = false;
     if (!isSplit) {
       isSplit = true;
-      healing.statesDiffer();
+      consistency.statesDiffer();
       LOG.error(
           "at log entry {}, nodes {} diverged from this node, and no majority of the"
               + " voters agrees."
               + " Start the voters that are down; if all are up, replace the faulty ones",
           votes.own.index(),
-          votes.differing().stream().map(Member::name).toList());
+          votes.differing().stream().map(Peer::name).toList());
     }
-    List<Member> verified = votes.verifiedVoters();
+    List<M> verified = votes.verifiedVoters();
     if (led && !isVerified() && !verified.isEmpty()) {
-      try {
-        membership.transfer(verified.getFirst(), TRANSFER_LIMIT);
-      } catch (NotLeader | Unavailable e) {
+      Optional<PeerGroup.FailedTransfer> failed =
+          group.transferLeadership(verified.getFirst(), TRANSFER_LIMIT);
+      if (failed.isPresent()) {
         LOG.warn(
             "this leader's data may have diverged, and transferring leadership to another"
                 + " node failed; retrying: {}",
-            e.getMessage());
+            failed.get().reason());
       }
     }
   }
 
-  /** A member that sees the differing digest takes the snapshot that this replica needs. */
+  /**
+   * Keeps sending the outvoted digest, since a member that sees it takes the snapshot that this
+   * replica needs.
+   */
   private void askForSnapshots() {
     Decisions wrong = outvoted;
     if (wrong != null && System.nanoTime() - askedNanos >= PERIOD.toNanos() / 2) {
-      ask(new DigestPoll(self, wrong, List.of()));
+      ask(new DigestPoll<>(self, wrong, List.of()));
     }
   }
 }

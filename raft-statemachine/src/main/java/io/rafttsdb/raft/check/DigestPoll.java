@@ -1,6 +1,5 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.check;
 
-import io.rafttsdb.raft.check.DigestReport;
 import io.rafttsdb.storage.api.Decisions;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -10,34 +9,34 @@ import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** One comparison of this replica's digest with the other members' at one entry. Thread-safe. */
-final class DigestPoll {
+final class DigestPoll<M extends Peer> {
 
-  sealed interface Verdict {
+  sealed interface Verdict<M> {
     /** A majority of the voters has this replica's digest. */
-    record Agreed() implements Verdict {}
+    record Agreed<M>() implements Verdict<M> {}
 
     /** These voters are a majority, and share another digest. */
-    record Outvoted(List<Member> majority) implements Verdict {}
+    record Outvoted<M>(List<M> majority) implements Verdict<M> {}
 
     /** No digest has a majority so far. */
-    record Undecided() implements Verdict {}
+    record Undecided<M>() implements Verdict<M> {}
   }
 
   final Decisions own;
-  private final Member self;
-  private final List<Member> voters;
+  private final M self;
+  private final List<M> voters;
 
   /** The answers that will not change. */
-  private final Map<Member, DigestReport> answers = new ConcurrentHashMap<>();
+  private final Map<M, DigestReport> answers = new ConcurrentHashMap<>();
 
-  DigestPoll(Member self, Decisions own, List<Member> voters) {
+  DigestPoll(M self, Decisions own, List<M> voters) {
     this.self = self;
     this.own = own;
     this.voters = List.copyOf(voters);
   }
 
-  /** Takes an answer, and returns true, unless the member has yet to apply the entry. */
-  boolean add(Member member, DigestReport report) {
+  /** Records an answer and returns true. Ignores it if the member has yet to apply the entry. */
+  boolean add(M member, DigestReport report) {
     boolean isFinal = report.digest().isPresent() || report.appliedIndex() >= own.index();
     if (isFinal) {
       answers.put(member, report);
@@ -45,13 +44,13 @@ final class DigestPoll {
     return isFinal;
   }
 
-  boolean awaits(Member member) {
+  boolean awaits(M member) {
     return !isSelf(member) && !answers.containsKey(member);
   }
 
   /** Whether all these members have answered with this replica's digest. */
-  boolean isUnanimous(List<Member> members) {
-    for (Member member : members) {
+  boolean isUnanimous(List<M> members) {
+    for (M member : members) {
       if (!isSelf(member) && !agrees(member)) {
         return false;
       }
@@ -59,7 +58,7 @@ final class DigestPoll {
     return true;
   }
 
-  boolean isAmong(List<Member> presentVoters) {
+  boolean isAmong(List<M> presentVoters) {
     return voters.equals(presentVoters);
   }
 
@@ -67,46 +66,46 @@ final class DigestPoll {
     return voters.stream().anyMatch(this::awaits);
   }
 
-  private boolean isSelf(Member member) {
+  private boolean isSelf(M member) {
     return member.name().equals(self.name()) && member.incarnation().equals(self.incarnation());
   }
 
-  Verdict verdict() {
-    Map<Long, List<Member>> byDigest = new HashMap<>();
-    for (Member voter : voters) {
+  Verdict<M> verdict() {
+    Map<Long, List<M>> byDigest = new HashMap<>();
+    for (M voter : voters) {
       DigestReport report = answers.get(voter);
       if (isSelf(voter) || (report != null && report.digest().isPresent())) {
         long digest = report == null ? own.digest() : report.digest().getAsLong();
         byDigest.computeIfAbsent(digest, _ -> new ArrayList<>()).add(voter);
       }
     }
-    for (Map.Entry<Long, List<Member>> group : byDigest.entrySet()) {
+    for (Map.Entry<Long, List<M>> group : byDigest.entrySet()) {
       if (group.getValue().size() > voters.size() / 2) {
         return group.getKey() == own.digest()
-            ? new Verdict.Agreed()
-            : new Verdict.Outvoted(group.getValue());
+            ? new Verdict.Agreed<>()
+            : new Verdict.Outvoted<>(group.getValue());
       }
     }
-    return new Verdict.Undecided();
+    return new Verdict.Undecided<>();
   }
 
   /** Whether a member has answered with a digest, and it is this replica's. */
-  boolean agrees(Member member) {
+  boolean agrees(M member) {
     DigestReport report = answers.get(member);
     return report != null && report.digest().equals(OptionalLong.of(own.digest()));
   }
 
   /** The members, listeners included, that have answered with another digest. */
-  List<Member> differing() {
+  List<M> differing() {
     return answers.entrySet().stream()
         .filter(each -> each.getValue().digest().isPresent() && !agrees(each.getKey()))
         .map(Map.Entry::getKey)
-        .sorted(Member.BY_NAME)
+        .sorted(Peer.BY_NAME)
         .toList();
   }
 
   boolean hasDifferingVoters() {
-    for (Member voter : voters) {
+    for (M voter : voters) {
       DigestReport report = answers.get(voter);
       if (report != null && report.digest().isPresent() && !agrees(voter)) {
         return true;
@@ -116,14 +115,15 @@ final class DigestPoll {
   }
 
   /**
-   * Whether a member can never tell its digest at this entry, so that a later one may do better.
+   * Whether a member no longer has its digest at this entry. Only a poll at a later entry can then
+   * count that member.
    */
   boolean isTooOld() {
     return answers.values().stream().anyMatch(report -> report.digest().isEmpty());
   }
 
   /** The other voters that have agreed with a majority since they started. */
-  List<Member> verifiedVoters() {
+  List<M> verifiedVoters() {
     return voters.stream()
         .filter(voter -> answers.containsKey(voter) && answers.get(voter).isVerified())
         .toList();

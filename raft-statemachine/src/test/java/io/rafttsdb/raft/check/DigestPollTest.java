@@ -1,9 +1,9 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.raft.DigestPoll.Verdict;
-import io.rafttsdb.raft.check.DigestReport;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.check.DigestPoll.Verdict;
 import io.rafttsdb.storage.api.Decisions;
 import java.util.List;
 import java.util.OptionalLong;
@@ -40,8 +40,8 @@ class DigestPollTest {
         IntStream.range(0, all.length())
             .mapToObj(i -> new Member("node" + i, "abc", "host:1" + i, "host:2" + i))
             .toList();
-    DigestPoll poll =
-        new DigestPoll(
+    DigestPoll<Member> poll =
+        new DigestPoll<>(
             members.getFirst(),
             new Decisions(INDEX, all.charAt(0), 1),
             members.subList(0, voters.length()));
@@ -54,7 +54,7 @@ class DigestPollTest {
       }
       assertThat(poll.awaits(members.get(i))).isEqualTo(answer == '-' || answer == '<');
     }
-    Verdict verdict = poll.verdict();
+    Verdict<Member> verdict = poll.verdict();
     assertThat(verdict.getClass().getSimpleName()).isEqualTo(expected);
   }
 }

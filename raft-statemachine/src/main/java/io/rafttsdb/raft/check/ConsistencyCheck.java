@@ -1,13 +1,7 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.check;
 
-import io.rafttsdb.command.LogCommand;
-import io.rafttsdb.raft.ReplicaFailure.NotLeader;
-import io.rafttsdb.raft.ReplicaFailure.Unavailable;
-import io.rafttsdb.raft.check.ConsistencyReport;
 import io.rafttsdb.raft.check.ConsistencyReport.ConsistencyVerdict;
 import io.rafttsdb.raft.check.ConsistencyReport.StateHash;
-import io.rafttsdb.raft.check.StateHashes;
-import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.schedule.Pace;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
@@ -32,15 +26,15 @@ import org.slf4j.LoggerFactory;
  * the others discard a correct state.
  *
  * <p>A replica that differs from a majority refuses reads and fetches the majority's state ({@link
- * StateReplacement}); a leader first transfers leadership. Its log is kept, since that was checked
+ * Replacement}); a leader first transfers leadership. Its log is kept, since that was checked
  * record by record and counts towards majorities. If no majority agrees, an operator must decide.
  *
  * <p>Single-threaded, except where noted.
  */
-final class ConsistencyCheck {
+public final class ConsistencyCheck<M extends Peer> {
   private static final Logger LOG = LoggerFactory.getLogger(ConsistencyCheck.class);
 
-  static final Duration PAUSE = Duration.ofMillis(500);
+  public static final Duration PAUSE = Duration.ofMillis(500);
 
   // Fractions of the interval between two checks: 10 min / 60 is 10 s.
 
@@ -57,7 +51,7 @@ final class ConsistencyCheck {
   private static final int TIMEOUT_FRACTION = 2;
 
   /** DIVERGED can only become REPLACED, which lasts until a restart. */
-  enum Status {
+  public enum Status {
     CONSISTENT,
     /** The voters have different states, and no majority has the same. */
     SPLIT,
@@ -66,65 +60,76 @@ final class ConsistencyCheck {
     /** Diverged, and the majority's snapshot is here: the replica has to be restarted. */
     REPLACED;
 
-    boolean isDiverged() {
+    public boolean isDiverged() {
       return this == DIVERGED || this == REPLACED;
     }
   }
 
   private static final Duration TRANSFER_LIMIT = Duration.ofSeconds(3);
 
-  private final Member self;
+  private final M self;
   private final StateHashes hashes;
-  private final AtomicReference<Status> status;
-  private final RaftGroupClient raft;
-  private final RaftGroupAdmin membership;
+  private final AtomicReference<Status> status = new AtomicReference<>(Status.CONSISTENT);
+  private final PeerGroup<M> group;
   private final Shard storage;
-  private final UlidSource names;
-  private final StateReplacement replacement;
+  private final Pace pace;
+  private final Replacement<M> replacement;
   private final long intervalNanos;
 
   private @Nullable StateHash open; // being compared
   private long openedNanos;
   private long askNanos; // when to poll the others next
 
-  private boolean led;
-  private volatile long proposeNanos;
+  private boolean led; // whether this node was a ready leader in the last round
+  private volatile long proposeNanos; // when a leader appends the next Freeze entry
 
   /** Set once, when this replica turns out to have diverged. */
-  private volatile List<Member> majority = List.of();
+  private volatile List<M> majority = List.of();
 
   /** The majority's snapshot must include this entry, or replaying it could diverge again. */
   private volatile long divergedIndex;
 
-  private volatile Runnable wake = () -> {};
-
   private volatile long agreedIndex = -1;
-  final LongAdder agreed = new LongAdder();
-  final LongAdder diverged = new LongAdder();
-  final LongAdder undecided = new LongAdder();
+  public final LongAdder agreed = new LongAdder();
+  public final LongAdder diverged = new LongAdder();
+  public final LongAdder undecided = new LongAdder();
 
-  ConsistencyCheck(LoadedReplica prepared, RaftGroupClient raft, RaftGroupAdmin membership) {
-    Duration interval = prepared.config.limits().checkInterval();
-    this.self = prepared.config.self();
-    this.hashes = prepared.hashes;
-    this.status = prepared.consistency;
-    this.raft = raft;
-    this.membership = membership;
-    this.storage = prepared.storage;
-    this.names = prepared.names;
-    this.replacement = new StateReplacement(prepared, raft);
+  /** Fetches the state of the majority for a replica that has diverged. */
+  @FunctionalInterface
+  public interface Replacement<M> {
+    /**
+     * Makes one attempt to fetch a snapshot that includes the entry {@code index}. Returns true
+     * once a restart will load it.
+     */
+    boolean step(List<M> majority, long index) throws InterruptedException;
+  }
+
+  /** {@code pace} is that of the loop that calls {@link #round}. */
+  public ConsistencyCheck(
+      PeerGroup<M> group,
+      Shard storage,
+      StateHashes hashes,
+      Replacement<M> replacement,
+      Duration interval,
+      Pace pace) {
+    this.self = group.self();
+    this.group = group;
+    this.storage = storage;
+    this.hashes = hashes;
+    this.replacement = replacement;
     this.intervalNanos = interval.toNanos();
+    this.pace = pace;
   }
 
   /** This node's hashes, for the other members. Thread-safe. */
-  ConsistencyReport report() {
+  public ConsistencyReport report() {
     long applied = storage.publishedIndex(); // read first: all Freeze entries up to it were offered
     long settled = hashes.isIdle() ? applied : -1;
     return new ConsistencyReport(applied, settled, hashes.known());
   }
 
-  /** One round; false, so that the thread pauses after each. */
-  boolean round() throws InterruptedException {
+  /** Runs one round. Always returns false, so that the loop pauses after each. */
+  public boolean round() throws InterruptedException {
     Optional<StateHash> hashed = hashes.hashNext();
     if (hashed.isPresent()) {
       open = hashed.get();
@@ -143,13 +148,13 @@ final class ConsistencyCheck {
   }
 
   /** The pause until the next round may have something to do, unless it is woken. */
-  Duration restPause() {
+  public Duration restPause() {
     boolean proposesSoon = led && proposeNanos - System.nanoTime() < Pace.REST_PAUSE.toNanos();
     return open != null || proposesSoon || isDiverged() ? PAUSE : Pace.REST_PAUSE;
   }
 
   private void propose() {
-    boolean leads = raft.division().getInfo().isLeaderReady();
+    boolean leads = group.isReadyLeader();
     long now = System.nanoTime();
     if (leads && !led) {
       proposeNanos = now + intervalNanos / FIRST_FRACTION;
@@ -164,7 +169,8 @@ final class ConsistencyCheck {
       return; // nothing was applied since
     }
     var _ =
-        raft.propose(new LogCommand.Freeze(names.next()))
+        group
+            .proposeFreeze()
             .whenComplete((result, failure) -> {
               if (failure != null) {
                 LOG.warn("starting the replica consistency check failed: {}", failure.getMessage());
@@ -179,13 +185,13 @@ final class ConsistencyCheck {
       return;
     }
     askNanos = now + intervalNanos / POLL_FRACTION;
-    Map<Member, ConsistencyReport> reports = raft.consistencyReports();
+    Map<M, ConsistencyReport> reports = group.consistencyReports();
     Map<String, Digest> found = new HashMap<>();
     found.put(self.id(), own.hash());
     reports.forEach(
         (member, report) -> report.hashAt(own).ifPresent(hash -> found.put(member.id(), hash)));
     Set<String> voters = new HashSet<>();
-    membership.present().voters().forEach(voter -> voters.add(voter.id()));
+    group.voters().forEach(voter -> voters.add(voter.id()));
     Set<String> silent = new HashSet<>(voters);
     silent.removeAll(found.keySet());
     Set<String> passed = new HashSet<>();
@@ -204,7 +210,7 @@ final class ConsistencyCheck {
   }
 
   private void conclude(
-      StateHash own, ConsistencyVerdict verdict, Map<Member, ConsistencyReport> reports) {
+      StateHash own, ConsistencyVerdict verdict, Map<M, ConsistencyReport> reports) {
     switch (verdict) {
       case ConsistencyVerdict.Agreed sound -> {
         agreed.increment();
@@ -248,43 +254,49 @@ final class ConsistencyCheck {
     status.updateAndGet(present -> present.isDiverged() ? present : next);
   }
 
-  /** The {@link DecisionCheck} found a member that differs: all are compared in full soon. */
+  /**
+   * Brings the next comparison forward, since the {@link DecisionCheck} has found a member that
+   * differs.
+   */
   void statesDiffer() {
     diverged.increment();
     retrySoon();
-    wake.run();
+    pace.wake();
   }
 
-  /** The {@link DecisionCheck} found that a majority had decided otherwise by this entry. */
-  void outvoted(long index, List<Member> others) {
+  /**
+   * Marks this replica as diverged: the {@link DecisionCheck} has found a majority with another
+   * digest at this entry.
+   */
+  void outvoted(long index, List<M> others) {
     diverged.increment();
     LOG.error(
         "at entry {} this node has diverged from the majority, {}. It stops serving"
             + " and replaces its state with theirs",
         index,
-        others.stream().map(Member::name).toList());
+        others.stream().map(Peer::name).toList());
     giveUpState(index, others);
   }
 
   /** Thread-safe. */
-  private synchronized void giveUpState(long index, List<Member> others) {
+  private synchronized void giveUpState(long index, List<M> others) {
     if (!isDiverged()) {
       majority = others;
       divergedIndex = index;
       status.set(Status.DIVERGED);
       storage.servedFiles().withholdSnapshots();
       storage.snapshots().end();
-      wake.run();
+      pace.wake();
     }
   }
 
-  boolean isDiverged() {
+  public boolean isDiverged() {
     return status.get().isDiverged();
   }
 
-  void wakes(Runnable rounds) {
-    wake = rounds;
-    hashes.wakes(rounds);
+  /** Thread-safe. */
+  public Status status() {
+    return status.get();
   }
 
   private void retrySoon() {
@@ -292,7 +304,7 @@ final class ConsistencyCheck {
   }
 
   /** The members with these ids, highest applied index first. */
-  private static List<Member> byApplied(Map<Member, ConsistencyReport> reports, List<String> ids) {
+  private List<M> byApplied(Map<M, ConsistencyReport> reports, List<String> ids) {
     return reports.entrySet().stream()
         .filter(each -> ids.contains(each.getKey().id()))
         .sorted(
@@ -303,7 +315,7 @@ final class ConsistencyCheck {
   }
 
   private void replace() throws InterruptedException {
-    if (raft.division().getInfo().isLeader()) {
+    if (group.isLeader()) {
       handOver();
       return;
     }
@@ -316,27 +328,27 @@ final class ConsistencyCheck {
 
   /** Transfers leadership to the majority's most advanced node; retried in the next round. */
   private void handOver() throws InterruptedException {
-    Map<Member, ConsistencyReport> reports = raft.consistencyReports();
-    List<Member> present = byApplied(reports, majority.stream().map(Member::id).toList());
+    Map<M, ConsistencyReport> reports = group.consistencyReports();
+    List<M> present = byApplied(reports, majority.stream().map(Peer::id).toList());
     if (present.isEmpty()) {
       return;
     }
-    try {
-      membership.transfer(present.getFirst(), TRANSFER_LIMIT);
+    M successor = present.getFirst();
+    Optional<PeerGroup.FailedTransfer> failed = group.transferLeadership(successor, TRANSFER_LIMIT);
+    if (failed.isEmpty()) {
       LOG.warn(
-          "transferred leadership to {}, because this node's state has diverged",
-          present.getFirst().name());
-    } catch (NotLeader e) {
+          "transferred leadership to {}, because this node's state has diverged", successor.name());
+    } else if (failed.get().isNotLeader()) {
       LOG.info("this node's state has diverged, and it is no longer the leader");
-    } catch (Unavailable e) {
+    } else {
       LOG.warn(
           "this leader's data has diverged, and transferring leadership failed; retrying: {}",
-          e.getMessage());
+          failed.get().reason());
     }
   }
 
   /** Index at which a majority was last found to have this node's state; -1 before that. */
-  long agreedIndex() {
+  public long agreedIndex() {
     return agreedIndex;
   }
 }
