@@ -69,7 +69,7 @@ public final class RaftGroupAdmin {
   private volatile @Nullable Parsed parsed;
   private volatile boolean isDemotionReported;
 
-  /** Members are read for most requests and rounds, and rarely change. */
+  /** Caches the parsed members, which most requests and rounds read, and which rarely change. */
   private record Parsed(
       RaftConfiguration source, Membership membership, Map<RaftPeerId, Member> voters) {}
 
@@ -100,7 +100,10 @@ public final class RaftGroupAdmin {
                 .anyMatch(peer -> peer.getId().equals(server.getId())));
   }
 
-  /** For a replica that was dismissed before its own log could tell it of its demotion. */
+  /**
+   * Makes {@link #isDemoted} true for a replica that was dismissed before its own log told it of
+   * its demotion.
+   */
   public void reportDemotion() {
     isDemotionReported = true;
   }

@@ -38,7 +38,10 @@ public final class ReplicaChecks {
     this.decisions = decisions;
   }
 
-  /** The pending blocks built here; a block is committed once a majority reports the same facts. */
+  /**
+   * The pending blocks that this node has built; a block is committed once a majority reports the
+   * same facts.
+   */
   public Map<Ulid, BlockFacts> builtBlocks() {
     return blocks.pendingFacts();
   }

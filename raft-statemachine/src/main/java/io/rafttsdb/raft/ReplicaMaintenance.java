@@ -100,7 +100,10 @@ final class ReplicaMaintenance implements AutoCloseable {
     flushing.startWithoutRetries(fatal);
   }
 
-  /** A listener's timer must be released before its promotion, which nothing announces. */
+  /**
+   * A listener never rests: its election timer must be released before it is promoted, and nothing
+   * signals a promotion.
+   */
   private Duration restPause() {
     return ready && !raft.division().getInfo().isListener() ? MARK_PERIOD : PERIOD;
   }

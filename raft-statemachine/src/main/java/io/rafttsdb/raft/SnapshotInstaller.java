@@ -115,8 +115,9 @@ final class SnapshotInstaller {
   }
 
   /**
-   * If a pull fails after it has published its snapshot, Ratis takes that for installed and asks
-   * for no other, although the state and the log are still the old ones.
+   * Asks for a restart if a pull has failed after publishing its snapshot. Ratis would take that
+   * snapshot for installed and ask for no other, although the state and the log are still the old
+   * ones.
    */
   private void endPull() {
     long newest =
@@ -177,7 +178,7 @@ final class SnapshotInstaller {
     }
   }
 
-  /** Call once the group runs; a pull does not end before. */
+  /** Provides the group's log, once the group runs. No pull ends before this call. */
   void attach(RaftLog groupsLog) {
     log.complete(groupsLog);
   }
@@ -209,8 +210,9 @@ final class SnapshotInstaller {
   }
 
   /**
-   * The leader asks until this node has such a snapshot, so the replica restarts from it and its
-   * own log. Ends only by an interrupt.
+   * Handles a snapshot that ends before the local log. Ratis cannot install it, and the leader
+   * keeps asking until this node has it. So the replica asks to be restarted from that snapshot and
+   * its own log. This method ends only by an interrupt.
    */
   private void awaitRestart(Shard.Pulled state) throws IOException, InterruptedException {
     LOG.warn(

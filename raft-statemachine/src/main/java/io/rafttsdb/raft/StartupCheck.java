@@ -22,8 +22,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard whose directory a start accepts. Checking changes nothing, and a node checks all its
- * shards before it opens any, so that a refused start leaves the disk as it was.
+ * The result of checking a replica's directory before it starts. An instance exists only for a
+ * directory that has passed. Checking changes nothing, and a node checks all its shards before it
+ * opens any, so that a refused start leaves the disk as it was.
  */
 public final class StartupCheck {
 
@@ -91,7 +92,8 @@ public final class StartupCheck {
   }
 
   /**
-   * The one judgement of a log, for a start as for {@code repair} and {@code recover}.
+   * Checks a log. A start, {@code repair} and {@code recover} all use this method, so they agree on
+   * what is damaged.
    *
    * @param members in the snapshot's manifest
    * @param first null if the replica will not run in its group again
@@ -121,7 +123,10 @@ public final class StartupCheck {
     return log;
   }
 
-  /** The log's check; made again if the checked snapshot, though intact, could not be loaded. */
+  /**
+   * The check of the log that follows the loaded snapshot. It is repeated if that is not the
+   * snapshot that was checked, which was intact but could not be loaded.
+   */
   LogCheck logAfter(LogPosition loaded) throws IOException, DamagedLog {
     return loaded.equals(storage.start().position()) ? log : judge(setup.config(), storage, loaded);
   }

@@ -83,7 +83,10 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
   private final ForcedIndex forced = new ForcedIndex();
   private volatile @Nullable FiledMembers members;
 
-  /** Kept, since the server no longer has it when the last snapshot is taken. */
+  /**
+   * The division is kept here, since the server has already removed it when the last snapshot is
+   * taken.
+   */
   private volatile RaftServer.@Nullable Division division;
 
   private final int number;
@@ -324,7 +327,10 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
     return SnapshotTaker.KEEP_LOG;
   }
 
-  /** Ratis would purge to what takeSnapshot returns, but fails if that precedes its start. */
+  /**
+   * Purges the log directly. Ratis would purge up to the index that takeSnapshot returns, but fails
+   * if that index precedes its start.
+   */
   private void purge(long coveredIndex) {
     RaftServer.Division own = requireNonNull(division);
     Path directory = own.getRaftStorage().getStorageDir().getCurrentDir().toPath();
@@ -383,7 +389,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
     return CompletableFuture.completedFuture(null);
   }
 
-  /** Only once the group has started. */
+  /** Ratis's file of members. Call it only after the group has started. */
   FiledMembers members() {
     return requireNonNull(members);
   }

@@ -11,15 +11,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells whether a replica has reached {@link ClusterVersions#FLOOR}, and the operator what it waits
- * for if not. A replica can't convert an older log by itself, since only an election decides how
- * much of it is committed. So it applies that log by the old rules, and serves nobody until a
- * leader has raised the version. Thread-safe, except for {@link #warnIfHeldBack}.
+ * Tells whether a replica has reached {@link ClusterVersions#FLOOR}. If it has not, this tells the
+ * operator what it waits for. A replica can't convert an older log by itself, since only an
+ * election decides how much of it is committed. So it applies that log by the old rules, and serves
+ * nobody until a leader has raised the version. Thread-safe, except for {@link #warnIfHeldBack}.
  */
 final class VersionFloor {
   private static final Logger LOG = LoggerFactory.getLogger(VersionFloor.class);
 
-  /** A leader of this release has raised the version long before. */
+  /**
+   * A leader of this release raises the version well within this time, so a longer wait is worth a
+   * warning.
+   */
   private static final Duration WARNING_DELAY = Duration.ofSeconds(5);
 
   private final ShardReader storage;

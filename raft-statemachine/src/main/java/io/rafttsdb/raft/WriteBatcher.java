@@ -54,13 +54,16 @@ final class WriteBatcher implements AutoCloseable {
    */
   static final int CROWD = 2 * IMMEDIATE_MAX;
 
-  /** For so many entries after a crowd, its senders are expected to go on. */
+  /** After the requests have exceeded {@link #CROWD}, more are expected for this many entries. */
   static final int CROWDED_ENTRIES = 32;
 
   /** Target length of an entry; only a single request may be longer. */
   static final int ENTRY_BYTES = 1 << 20;
 
-  /** More would save little, and each counts against the HTTP server's limit on requests. */
+  /**
+   * The most requests that are held back for one entry. More would save little, and each counts
+   * against the HTTP server's limit on requests.
+   */
   static final int HELD_REQUESTS_MAX = 64;
 
   /** Where entries go: Ratis, or a test. */

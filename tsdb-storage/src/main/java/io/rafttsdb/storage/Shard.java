@@ -85,7 +85,7 @@ import org.jspecify.annotations.Nullable;
  * #install}); callers keep using the same object.
  *
  * <p>It starts no background work itself. Its owner runs the steps of {@link #blocks} and {@link
- * #snapshots}, and gives it the network and the clock in a {@link Options}. Everyone else gets a
+ * #snapshots}, and gives it the network and the clock in its {@link Options}. Everyone else gets a
  * {@link ShardReader} or its {@link #files}.
  *
  * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseClusterVersion}, {@link
@@ -107,7 +107,10 @@ public final class Shard implements ShardReader, Closeable {
 
   private static final String IN_MEMORY = "this shard has no directory";
 
-  /** Derives, from the name of an imported block, that of the part which is cut off before it. */
+  /**
+   * An import first cuts off the Head's out-of-order samples in its range. The name of that part is
+   * derived from the block's name with this seed.
+   */
   private static final byte[] CUT_FOR_IMPORT = {1};
 
   final ShardState state;
@@ -148,7 +151,7 @@ public final class Shard implements ShardReader, Closeable {
       BooleanSupplier isAwaited,
       Optional<Path> former) {
 
-    /** With fixed limits. */
+    /** Options for a shard whose share of the node's limits never changes. */
     public Options(
         Path path,
         UUID id,
@@ -208,7 +211,7 @@ public final class Shard implements ShardReader, Closeable {
     return open(options, BackgroundWork.ofOneShard(options.policy(), options.nanoTime()), null);
   }
 
-  /** The same for one of a node's shards, which share the limits on background work. */
+  /** Opens one of a node's shards, which share the limits on background work. */
   public static Shard open(Options options, BackgroundWork background, @Nullable ForkedChild forked)
       throws IOException {
     return new Shard(ShardDirectory.open(options, background, forked));
@@ -432,7 +435,8 @@ public final class Shard implements ShardReader, Closeable {
     }
     long upToMs = step.upToMs();
     ManifestChange change = step.applyTo(head.manifest());
-    // It visits every series, so only if some replica may have such samples in memory.
+    // A delete visits every series, so it runs only if some replica may have samples before that
+    // time in memory.
     if (change instanceof Accepted(Manifest rest)
         && (rest.hasPartBefore(upToMs)
             || stats().minMs() < upToMs
@@ -441,7 +445,8 @@ public final class Shard implements ShardReader, Closeable {
     } else if (change instanceof Accepted) {
       head.forgetDeliveriesBefore(upToMs);
     }
-    // Up to the time of the step, since reads have hidden the imports that it spares.
+    // Samples count as changed up to the time of the step, since reads have so far hidden the
+    // imports that the step spares.
     return applySampleChange(change, Long.MIN_VALUE, step.step().upToMs() - 1);
   }
 
@@ -709,7 +714,8 @@ public final class Shard implements ShardReader, Closeable {
   }
 
   /**
-   * The same, but fails if the snapshot ends after the entry that {@code lastIndex} gives by then.
+   * Pulls a snapshot, but fails if it ends after the entry that {@code lastIndex} gives once the
+   * other node has named its snapshot.
    */
   public Pulled pull(
       RemoteShard from, List<RemoteShard> peers, long firstIndex, LongSupplier lastIndex)
@@ -766,7 +772,10 @@ public final class Shard implements ShardReader, Closeable {
     return state.head().decisions();
   }
 
-  /** The same for a recent entry; null if it is not applied yet, long ago, or before a snapshot. */
+  /**
+   * What apply had decided up to a recent entry. Null if that entry is not applied yet, was applied
+   * too long ago, or precedes the snapshot that was loaded.
+   */
   public @Nullable Decisions decisionsAt(long index) {
     return state.head().decisionsAt(index);
   }

@@ -16,7 +16,10 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The directory of a stopped shard, as a start would judge its snapshots. It is only read. */
+/**
+ * Inspects the directory of a stopped shard, and judges its snapshots as a start would. It never
+ * changes that directory.
+ */
 public final class ShardInspection {
 
   private final Path directory;
@@ -98,7 +101,7 @@ public final class ShardInspection {
     return new NamedMembers(Shard.NOTHING_PUBLISHED, List.of());
   }
 
-  /** Those of the snapshot at an index. */
+  /** The members in the manifest of the snapshot at an index. */
   public record NamedMembers(long index, List<String> members) {}
 
   /** What is wrong with the snapshots that are newer than the {@link #start}, a line each. */

@@ -79,7 +79,10 @@ public interface ShardReader {
    */
   long changedFromMs(SampleChanges.Mark since);
 
-  /** The same, except that retention changes only the times that it removes. */
+  /**
+   * Like {@link #changedFromMs}, except that retention counts as changing only the times that it
+   * removes.
+   */
   SampleChanges.Unchanged unchangedSince(SampleChanges.Mark since);
 
   @Nullable Settings settings();
@@ -97,7 +100,8 @@ public interface ShardReader {
   boolean isReleased();
 
   /**
-   * Both of the above, from one state; asking them in turn could miss a release in between.
+   * Whether the shard is sealed or released, read from one state. Calling {@link #seal} and then
+   * {@link #isReleased} could miss a change in between.
    *
    * <p>If this is false <em>after</em> a read, the read saw all the shard's series, and no child
    * had accepted a write: a shard is unsealed only if its children never ran. A read that races
@@ -150,8 +154,9 @@ public interface ShardReader {
   SelectedMetadata metadata(BudgetScope budget);
 
   /**
-   * The metadata of a tenant, or of none if the name is empty, without the tenant in the families'
-   * names. For null it has one entry of each name: that of no tenant, or else of the first.
+   * Returns the metadata of a tenant, without the tenant in the families' names. The empty name
+   * selects the metadata that has no tenant. Null selects one entry for each family name: the one
+   * without a tenant if it exists, or else that of the first tenant.
    */
   SelectedMetadata metadataOfTenant(@Nullable String tenant);
 
@@ -166,9 +171,9 @@ public interface ShardReader {
   SelectedSeries select(List<Selection> selections, int seriesMax, RequestBudget budget);
 
   /**
-   * Corrects the refusals of a batch that has just been applied by the values that have left the
-   * Head, which apply does not see. Fails as {@link #select} does, except that it skips the times
-   * of a block that can't be read.
+   * Apply does not see the samples that have left the Head. This compares a batch that has just
+   * been applied with those samples, and corrects its refusals. Fails as {@link #select} does,
+   * except that it skips the times of a block that can't be read.
    */
   AppendResult.Applied compareWithEarlierValues(
       SampleBatch batch, AppendResult.Applied applied, RequestBudget budget);

@@ -48,13 +48,19 @@ public final class SnapshotTaker {
   /** An image this small is not worth replacing to free space. */
   private static final long SMALL_IMAGE_BYTES = 4 << 20;
 
-  /** An early snapshot follows this many times its size of log, so that it costs writes little. */
+  /**
+   * An early snapshot is due only when the log since the last one is this many times its size, so
+   * that it adds little to the cost of writes.
+   */
   private static final int EARLY_FACTOR = 3;
 
-  /** Less log is replayed in no time. */
+  /** No early snapshot is taken for less log than this, which is replayed quickly anyway. */
   private static final long EARLY_LOG_BYTES_MIN = 8 << 20;
 
-  /** Replaying an entry, however small, takes about as long as so many more bytes of log. */
+  /**
+   * Replaying an entry, however small, has a fixed cost, which equals that of replaying this many
+   * bytes.
+   */
   private static final long ENTRY_BYTES = 2 << 10;
 
   /** Linking a block or a head chunk file counts as writing this much of an image. */
@@ -72,7 +78,7 @@ public final class SnapshotTaker {
   private final LongSupplier nanoTime;
 
   private final AtomicLong logBytes = new AtomicLong(); // applied since the last freeze
-  private final AtomicLong entries = new AtomicLong(); // the same
+  private final AtomicLong entries = new AtomicLong(); // applied since the last freeze
   private volatile long lastNanos;
   private volatile long notBeforeNanos;
   private volatile boolean wanted;
@@ -125,7 +131,7 @@ public final class SnapshotTaker {
     setStart(newestIndex());
   }
 
-  /** Of the newest snapshot on this node, taken or received. Any thread. */
+  /** The last entry of the newest snapshot on this node, taken or received. Any thread. */
   public Optional<LogPosition> newest() {
     return snapshots.newest().map(manifest -> new LogPosition(manifest.term(), manifest.index()));
   }
@@ -261,8 +267,8 @@ public final class SnapshotTaker {
   }
 
   /**
-   * Any thread: how much log a purge must leave, however new the snapshots are. Where they may be
-   * early, it is what two ordinary ones would have had between them.
+   * Any thread: how much log a purge must leave, however new the snapshots are. If snapshots may be
+   * taken early, that is as much log as lies between two ordinary snapshots. Otherwise it is empty.
    */
   public Optional<Reserve> reserve() {
     long bytes = stretched(schedule.logBytes * share.getAsDouble());
@@ -411,7 +417,8 @@ public final class SnapshotTaker {
     SnapshotManifest manifest = snapshot.writeTo(snapshots);
     snapshots.deleteOld();
     if (snapshot.head().isReleased() && state.published().isReleasedAfter(purgeIndex())) {
-      // The older one links all blocks, and no entry may come that would make the next one due.
+      // Delete the older snapshot now: it keeps all blocks on disk by its links, and there may be
+      // no further entry to make another snapshot due.
       boolean _ = snapshots.deleteOld(1);
     }
     isRoomShort = false;

@@ -1,4 +1,4 @@
-/** Threads for periodic background work. */
+/** Pauses for code that waits for another process. */
 @NullMarked
 package io.rafttsdb.node.schedule;
 

@@ -101,8 +101,9 @@ public final class DeleteAdmission {
   }
 
   /**
-   * One request may overshoot, so none is too large by itself. Its selectors have one range, and
-   * add at most one tombstone to a series.
+   * Whether the tombstones of earlier deletes are within the limit. Those of this request do not
+   * count, so that no request is too large by itself. It exceeds the limit by at most one tombstone
+   * for each series, since its selectors share one time range.
    */
   private static boolean isWithin(
       long max, Proposed own, Stream<Proposed> earlier, LongSupplier extra) {

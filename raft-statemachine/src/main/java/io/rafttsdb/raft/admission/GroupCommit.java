@@ -6,7 +6,7 @@ import java.time.Duration;
  * When writes wait to share a log entry.
  *
  * @param entriesPerSecond the budget of a node, for all of its replicas together
- * @param waitMax the longest wait, which goes before the budget; zero if no write ever waits
+ * @param waitMax the longest wait, even if that exceeds the budget; zero if no write ever waits
  */
 public record GroupCommit(int entriesPerSecond, Duration waitMax) {
 

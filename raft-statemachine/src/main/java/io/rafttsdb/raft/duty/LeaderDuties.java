@@ -165,8 +165,8 @@ public final class LeaderDuties {
       return Optional.of(new LogCommand.Expire(expiry.get()));
     }
     long cleanUpTo = cleanings.stream().mapToLong(Cleaning::lastDelete).max().orElse(0);
-    // After that number is known, so that no block is cleaned of a delete that was not searched
-    // for.
+    // This must follow the choice of cleanUpTo, so that no block is rewritten for a delete before
+    // it has been searched for the series of that delete.
     Optional<SparedBlocks> spared = blocks.dueSparing();
     if (spared.isPresent()) {
       return Optional.of(new LogCommand.Spare(spared.get()));
@@ -227,7 +227,8 @@ public final class LeaderDuties {
   private void answerCleanings() {
     boolean leads = quorum.leads();
     Manifest manifest = storage.manifest();
-    // Asked after the manifest, which a release empties while the children still have its deletes.
+    // The seal must be read after the manifest. A release empties the manifest, which would look as
+    // if all deletes were done, although the children still have them.
     boolean isSealed = storage.isSealedOrReleased();
     cleanings.removeIf(cleaning -> {
       boolean isDone =
@@ -273,7 +274,7 @@ public final class LeaderDuties {
       return Optional.empty();
     }
     Optional<Expiry> step = blocks.dueExpiry(settings, due.getFirst(), nowMs.getAsLong());
-    // Again, since searching many blocks takes a while.
+    // The filter is confirmed again, since it may have changed while the blocks were searched.
     return filters.confirms(due.getFirst()) ? step : Optional.empty();
   }
 
@@ -348,7 +349,7 @@ public final class LeaderDuties {
       overdue = Set.of();
     }
 
-    /** Restarts the time of those that are not overdue yet. */
+    /** Restarts the timers of the compactions that are not overdue yet. */
     void extend() {
       seenNanos.keySet().retainAll(overdue);
     }

@@ -31,7 +31,10 @@ public final class VersionDuty {
   private @Nullable Long silentSinceNanos;
   private volatile boolean settled;
 
-  /** {@code versionMax} does not bind a new shard, whose members are all the founders. */
+  /**
+   * {@code versionMax} does not limit a new shard, since all founders of the cluster are its
+   * members and are asked directly.
+   */
   public VersionDuty(
       Shard storage, Quorum quorum, int floor, IntSupplier versionMax, LongSupplier nanoTime) {
     this.storage = storage;
@@ -63,8 +66,8 @@ public final class VersionDuty {
       return false;
     }
     if (next <= floor) {
-      // Nothing is served below the floor, so neither a dead member nor replicas that differ may
-      // hold this up. A member that does not know the version stops at its entry.
+      // Nothing is served below the floor, so this step must wait neither for a dead member nor for
+      // replicas that differ. A member that does not know the version stops at its entry.
       return quorum.isReadyLeader() && raiseTo(next);
     }
     long nowNanos = nanoTime.getAsLong();

@@ -100,7 +100,8 @@ public final class LogCheck {
   }
 
   /**
-   * For a snapshot that names others: refuses if only an older file says that the node is alone.
+   * Call it if the snapshot names other members. Refuses if only an older file of members says that
+   * this node is alone.
    */
   public void requireOthersThan(String memberId) throws DamagedLog {
     if (members.isAloneByOldFile(memberId)) {
@@ -210,8 +211,8 @@ public final class LogCheck {
   }
 
   /**
-   * Ratis ignores a failed truncation, begins a segment in the midst of the old entries, and fails
-   * on its first write.
+   * Drops the segment that a failed truncation leaves. Ratis ignores that failure, begins a segment
+   * in the midst of the old entries, and fails on its first write.
    */
   private List<SegmentFile> withoutFalseStart(List<SegmentFile> segments) throws IOException {
     for (SegmentFile begun : segments) {
@@ -276,7 +277,10 @@ public final class LogCheck {
     }
   }
 
-  /** Newest first, so that what an interruption leaves is still such a log. */
+  /**
+   * Deletes the newest segment first. After a crash in between, the next start then still finds a
+   * log that the snapshot replaces.
+   */
   private void deleteAll(List<SegmentFile> segments) {
     for (SegmentFile segment : segments.reversed()) {
       repairs.removeIf(repair -> repair.file().equals(segment.path()));
@@ -324,7 +328,10 @@ public final class LogCheck {
     }
   }
 
-  /** The mark lags, so entries after the damage may be acknowledged although it is below them. */
+  /**
+   * Whether an entry after the damage lies beyond the snapshot. Such an entry may have been
+   * acknowledged even if it is above the commit mark, which lags behind the commit index.
+   */
   private boolean goesBeyondSnapshot(LogSegmentReader damaged) throws IOException {
     LogEntryProto entry = damaged.nextAfterAnyDamage();
     while (entry != null && entry.getIndex() <= snapshotIndex) {

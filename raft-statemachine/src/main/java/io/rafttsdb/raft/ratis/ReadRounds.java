@@ -28,8 +28,9 @@ public final class ReadRounds implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofMillis(500);
 
   /**
-   * A barrier for each group would add to the load. No longer than a silent leader keeps its
-   * followers.
+   * How long a read waits for answers while the node is short of CPU. It is long, since falling
+   * back to a barrier for each group would add to the load. It is no longer than followers wait for
+   * a silent leader.
    */
   private static final Duration PATIENCE_SHORT_OF_CPU = Duration.ofSeconds(3);
 
@@ -124,8 +125,8 @@ public final class ReadRounds implements AutoCloseable {
   }
 
   /**
-   * Replaces silent connections, and closes those to nodes that have left the group that has all.
-   * To be called regularly.
+   * Replaces silent connections, and closes those to nodes that have left {@code home}, the group
+   * that has all members of the cluster. To be called regularly.
    */
   public synchronized void check(RaftServer.Division home, Duration silenceLimit) {
     RaftConfiguration members = home.getRaftConf();
@@ -141,7 +142,7 @@ public final class ReadRounds implements AutoCloseable {
     }
   }
 
-  /** How many this node has sent. */
+  /** The number of questions that this node has sent. */
   public long questions() {
     return questions.sum();
   }

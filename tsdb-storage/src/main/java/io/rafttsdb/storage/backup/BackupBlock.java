@@ -71,7 +71,10 @@ public record BackupBlock(
     }
   }
 
-  /** The same for any source. Throws if that can't be read. */
+  /**
+   * Reads all its files from a source, and says what is wrong with them. Throws if that can't be
+   * read.
+   */
   public Optional<String> damageIn(BackupSource source) throws IOException {
     try {
       source.checkTombstones(ulid); // the checksum does not cover them
@@ -110,7 +113,7 @@ public record BackupBlock(
     return Digest.of(checksum.finish()).equals(facts.checksum());
   }
 
-  /** What a conversion of this block would record. */
+  /** The {@link Source} that a block converted from this one would record. */
   public Source asSource(BackupSource files) throws IOException {
     return BlockConverter.sourceOf(facts.checksum(), files.open(ulid, Block.TOMBSTONES));
   }

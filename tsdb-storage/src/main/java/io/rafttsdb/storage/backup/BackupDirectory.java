@@ -89,7 +89,10 @@ public final class BackupDirectory {
     new BackupWriter(work, work, this, disk, beforeRead).add(block, source, Optional.empty());
   }
 
-  /** The same in Prometheus's encoding; empty if all its samples are deleted. */
+  /**
+   * Like {@link #fetch}, but converts the block to Prometheus's encoding; empty if all its samples
+   * are deleted.
+   */
   public Optional<BackupBlock> fetchConverted(
       String name, BackupBlock block, BackupSource source, LongConsumer beforeRead)
       throws IOException {

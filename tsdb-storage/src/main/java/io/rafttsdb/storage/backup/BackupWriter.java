@@ -38,7 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The exclusive right to copy a backup into a {@link BackupDirectory}. A block's index and chunks
+ * Copies one backup into a {@link BackupDirectory}. In a directory that nodes share, it holds the
+ * <em>turn</em>, a lock that keeps other nodes from copying meanwhile. A block's index and chunks
  * never change, so they are hard-linked from an earlier backup or kept from an earlier attempt
  * where possible. Every block is read back and verified, including linked ones, since a link shares
  * its file's damage. Not thread-safe, except for {@link #beat} and {@link #copiedBytes}.
@@ -56,7 +57,9 @@ public final class BackupWriter {
   /** Holds the block that is being converted, in both encodings. */
   private static final String CONVERTING = "converting";
 
-  /** A link on its way into an earlier backup. */
+  /**
+   * The temporary name of a hard link that is about to replace a damaged file in an earlier backup.
+   */
   private static final String REPAIRING = "repairing";
 
   private final Path work;
@@ -252,7 +255,8 @@ public final class BackupWriter {
         return false;
       }
     }
-    // Whoever may have copied the earlier backup here has not forced it, nor has a killed attempt.
+    // The file may not be on disk yet: it may come from an attempt that was killed, or from an
+    // earlier backup that another program has copied here.
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       channel.force(true);
       return true;
@@ -340,7 +344,7 @@ public final class BackupWriter {
     }
   }
 
-  /** Relative to the backup. */
+  /** The files of a block that never change, relative to the backup's directory. */
   private List<Path> fixedFiles(Ulid block) throws IOException {
     return new LocalSource(work)
         .files(block).keySet().stream()

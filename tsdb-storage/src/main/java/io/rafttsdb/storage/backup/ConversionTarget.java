@@ -74,7 +74,7 @@ public final class ConversionTarget implements Closeable {
         block, BlockFiles.checksum(block, _ -> {}), Settings.BLOCK_RANGE_DEFAULT_MS, progress);
   }
 
-  /** The same for a block of a backup, which must match its description. */
+  /** Converts a block of a backup, which must match its description. */
   public Optional<BackupBlock> add(
       Path backup, BackupBlock block, long blockRangeMs, DoubleConsumer progress)
       throws IOException {
@@ -148,7 +148,9 @@ public final class ConversionTarget implements Closeable {
     disk.forceDirectory(root);
   }
 
-  /** Removes what only another attempt would need. */
+  /**
+   * Ends a complete conversion: removes the receipts and the lock, which only a retry would need.
+   */
   public void finish() throws IOException {
     for (Path block : BlockFiles.list(root)) {
       if (Ulid.isUlid(BackupDirectory.nameOf(block))) {

@@ -42,7 +42,7 @@ public record ShardBackup(
     }
   }
 
-  /** Without turns. */
+  /** A backup in which no counter has had more than one writer. */
   public ShardBackup(
       long term,
       long index,

@@ -155,7 +155,8 @@ final class BatchAppender {
         continue;
       }
       Turns.Accepted accepted = null;
-      // The senders of an HA pair take turns by their own rules.
+      // Process marks do not apply to an HA pair, whose senders have their own rules for taking
+      // over.
       long mark = sender == null ? markOf(series, i) : ProcessMark.NONE;
       if (mark != ProcessMark.NONE) {
         accepted = inTurn(series, row, mark, i);
@@ -271,7 +272,7 @@ final class BatchAppender {
         : null;
   }
 
-  /** What is remembered of a series that has no owner in the Head. */
+  /** The earlier deliveries of HA senders to a series that has no owner in the Head. */
   private Deliveries pastOf(@Nullable MemSeries series, int row) {
     if (series != null && series.ownership() != null) {
       return Deliveries.NONE;

@@ -56,8 +56,9 @@ public final class Head implements Closeable {
   private volatile HeadState published;
 
   /**
-   * While the Head is sealed: its series, without a lease. Only the apply thread can capture them,
-   * and no later entry may come to give it the chance.
+   * The series of a sealed Head, held without a lease; null if it is not sealed. They are captured
+   * in advance, because only the apply thread can do that, and it may not run again before the
+   * fork.
    */
   private volatile @Nullable HeadSnapshot atSeal;
 
@@ -126,7 +127,8 @@ public final class Head implements Closeable {
         || batch.labelsChecksum() == contents.digest.labelsChecksum(batch)) {
       return false;
     }
-    // What is left of a dropped series differs between healthy replicas: that is an unknown ref.
+    // Healthy replicas keep different remains of a dropped series, so its ref must count as
+    // unknown, and not as one with other labels.
     for (int row = 0; row < batch.rowCount(); row++) {
       if (batch.ref(row) != SampleBatch.NO_REF && !contents.table.isLive(batch.ref(row))) {
         return false;
@@ -233,7 +235,10 @@ public final class Head implements Closeable {
     return contents.immutableHeads.cutUpToMs();
   }
 
-  /** Cuts off an empty past to make room for a backup's blocks, and takes over its turns. */
+  /**
+   * Cuts off an empty past to make room for a backup's blocks, and adopts the backup's {@link
+   * Turns}.
+   */
   public Optional<Refusal> cutEmpty(long upToMs, long newestMs, String turns) {
     PastTurns restored;
     try {
@@ -308,7 +313,10 @@ public final class Head implements Closeable {
     contents.pastDeliveries = contents.pastDeliveries.without(matchers, minMs, maxMs);
   }
 
-  /** Does to the deliveries of HA pairs what a delete would, where only blocks had the samples. */
+  /**
+   * Forgets the {@link Deliveries} of HA pairs before a time, as a delete would. Use it in place of
+   * a delete if only blocks have samples before that time.
+   */
   public void forgetDeliveriesBefore(long upToMs) {
     if (!contents.rules.tracksDeliveries()) {
       return;
@@ -378,7 +386,8 @@ public final class Head implements Closeable {
   public long memoryBytes() {
     HeadState state = published;
     long freed = contents.chunks.freed().since(state.cutUpToMs(), state.rangeMs());
-    // The gaps that ended series leave among the refs count in no Head, so not in a child either.
+    // Series that have ended leave gaps among the refs. No Head is charged for such gaps, so the
+    // index of a split's child is capped at the size that it would have without them.
     Piece piece = state.manifest().piece().orElse(Piece.WHOLE);
     long indexBytes =
         Math.min(contents.table.indexBytes(), piece.refIndexBytesMax(state.stats().seriesCount()));

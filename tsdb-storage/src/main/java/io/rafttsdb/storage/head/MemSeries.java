@@ -122,7 +122,10 @@ final class MemSeries {
     page.setNewestMsAt(slot, writer.timestampMs());
   }
 
-  /** Those that are not cut off, replaced or not. Apply thread only. */
+  /**
+   * The start zeros that are not cut off, including those that a sent sample has replaced. Apply
+   * thread only.
+   */
   StartZeros startZeros() {
     return startZeros;
   }

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 final class SeriesLimits {
 
   /**
-   * With its deleted series a tenant may have so many times its limit, or deleting would let it
-   * fill the Head.
+   * A tenant's series, including the deleted ones, may number at most this many times its limit.
+   * Otherwise it could fill the Head by deleting series and writing new ones.
    */
   private static final int HELD_FACTOR = 2;
 
@@ -166,7 +166,10 @@ final class SeriesLimits {
     return null;
   }
 
-  /** The settings are equal in all shards, so they can only give the share of the first ones. */
+  /**
+   * Whether this shard has reached its share of a limit. A shard that comes from a split derives
+   * that share from its piece, since the settings only know the number of shards at bootstrap.
+   */
   private boolean reaches(long series, long limit, IngestSettings settings) {
     return limit > 0
         && series
@@ -223,8 +226,8 @@ final class SeriesLimits {
   }
 
   /**
-   * After a delete in these series. With tenants it counts no others again, since the writes of all
-   * would wait for that.
+   * Call after a delete in these series. With tenants, only these series are counted again, since a
+   * full count would delay the writes of all tenants.
    */
   void deletedFrom(Refs refs, TenantSettings tenants) {
     if (refs.count() == 0) {
@@ -275,7 +278,10 @@ final class SeriesLimits {
     }
   }
 
-  /** After a delete, or a cut of out-of-order samples, which may leave only deleted ones. */
+  /**
+   * Call after a delete or a cut of out-of-order samples. Either may leave a series with only
+   * deleted samples.
+   */
   void samplesRemoved() {
     if (uncounted.count() > 0) {
       cached = null;

@@ -174,7 +174,8 @@ public final class BlockKeeper {
 
   /**
    * Fetches or verifies one certified block, or rebuilds one that would wait behind other merges.
-   * Its parents stand in for it only until the majority has merged it again.
+   * That is urgent, since its parents can be read in its place only until the majority has merged
+   * it into another block.
    */
   public boolean repairStep() throws InterruptedException {
     if (run(EnumSet.of(Need.REPAIR), Kind.REBUILD)) {
@@ -198,13 +199,16 @@ public final class BlockKeeper {
     return merging != null;
   }
 
-  /** The same, but not for a merge that has failed before. Any thread. */
+  /** Like {@link #isMerging}, but false for a merge that has failed before. Any thread. */
   public boolean isMergingFirstTime() {
     Ulid block = merging;
     return block != null && !retryAtNanos.containsKey(block);
   }
 
-  /** Chooses the task after the wait, during which the manifest and the free space change. */
+  /**
+   * Waits for a permit, and chooses the task only then, since the manifest and the free space may
+   * change during the wait.
+   */
   private boolean runInTurn(Set<Need> needs, Kind kind) throws InterruptedException {
     try (Permit _ = background.begin(kind)) {
       return run(needs, kind);
@@ -448,7 +452,10 @@ public final class BlockKeeper {
     return verify(part, beforeRead);
   }
 
-  /** The majority has verified these bytes, so their checksum is enough, and takes no permit. */
+  /**
+   * Verifies a block by its checksum alone, which needs no permit. That is enough, since a majority
+   * has verified the bytes with that checksum.
+   */
   boolean verify(ManifestPart part, LongConsumer pace) throws IOException {
     BlockFacts certified = part.facts();
     Block block = store.instance(part.ulid()).orElse(null);

@@ -123,8 +123,9 @@ public final class CompactionPlanner {
   }
 
   /**
-   * While a backlog arrives, some late part always waits for its block. Those at the manifest's end
-   * lose to all others, whatever is merged, so they need not hold anything back.
+   * Leaves out the late parts at the end of the manifest that wait for their blocks. While a
+   * backlog arrives there is always such a part, and it would prevent every merge. That is safe: on
+   * equal timestamps these parts lose to all others, whatever is merged.
    */
   private static List<BlockEntry> withoutWaitingLate(
       Manifest manifest, ToLongFunction<Ulid> tombstones) {
@@ -212,7 +213,10 @@ public final class CompactionPlanner {
         .or(() -> firstWithTombstones(units.subList(present, units.size())).map(this::rewrite));
   }
 
-  /** No merge will carry out the deletes of blocks from the future. */
+  /**
+   * Finds a block from the future with tombstones. It needs a rewrite of its own, since no merge
+   * will carry out its deletes.
+   */
   private static Optional<BlockEntry> firstWithTombstones(List<Unit> future) {
     return future.stream()
         .filter(Unit::isFree)
@@ -254,7 +258,10 @@ public final class CompactionPlanner {
     }
   }
 
-  /** If the step for overlaps finds nothing, ordinary blocks that overlap can't be merged now. */
+  /**
+   * Groups a run into units. The step for overlaps has found nothing by now, so ordinary blocks
+   * that overlap can't be merged.
+   */
   private static List<Unit> unitsOf(List<BlockEntry> run, OverlapPacing pacing) {
     return hasOrdinaryOverlaps(run, pacing)
         ? run.stream().map(block -> new Unit(List.of(block), false)).toList()
