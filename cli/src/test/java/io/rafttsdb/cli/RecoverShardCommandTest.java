@@ -130,7 +130,7 @@ final class RecoverShardCommandTest {
 
   private List<Integer> holders(NodesInProcess nodes, int shard) {
     ShardMap shards = nodes.shards(asked);
-    return shards.hasStoredPlacement()
+    return shards.hasScaledOut()
         ? shards.holders(shard).stream()
             .map(member -> Integer.valueOf(member.name().substring(1)))
             .sorted()

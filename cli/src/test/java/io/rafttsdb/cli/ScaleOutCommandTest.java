@@ -61,7 +61,7 @@ final class ScaleOutCommandTest {
                   .post(0, ScaleOutEndpoint.PATH + "?shards=2&dryrun=true", new byte[0])
                   .statusCode())
           .isEqualTo(400);
-      assertThat(nodes.shards(0).hasStoredPlacement()).isFalse();
+      assertThat(nodes.shards(0).hasScaledOut()).isFalse();
 
       Run aborted = run(nodes, ExitCode.NOT_DONE, "scale-out --shards 2 --pause-max 1ms --yes");
       assertThat(aborted.out()).contains("timed out", "The cluster has 1 shard;");

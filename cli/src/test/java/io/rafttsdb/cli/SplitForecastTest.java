@@ -62,7 +62,7 @@ final class SplitForecastTest {
       assertThat(ask(nodes, "force=false").statusCode()).isEqualTo(409);
       assertThat(ask(nodes, "force=yes").statusCode()).isEqualTo(400);
       assertThat(run(nodes, ExitCode.NOT_DONE, "--yes").out()).contains("Head of n0", "--force");
-      assertThat(nodes.shards(0).hasStoredPlacement()).isFalse();
+      assertThat(nodes.shards(0).hasScaledOut()).isFalse();
 
       assertThat(run(nodes, ExitCode.OK, "--yes --force").out())
           .contains("HEAD AFTER", "SPARE DISK", "n0 will be too full for new series");

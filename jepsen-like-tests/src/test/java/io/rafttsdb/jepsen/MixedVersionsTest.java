@@ -69,25 +69,42 @@ class MixedVersionsTest {
   @Test
   @Nightly
   void replacesInADefaultClusterWithOneUpgradedNode() throws Exception {
-    replaceInDefaultCluster(Releases.last(), name -> !name.equals("node3"));
+    replaceInDefaultCluster(Releases.last(), name -> !name.equals("node3"), 1);
+  }
+
+  /** The upgraded node starts without shard 1, which only a placement table can give it. */
+  @Test
+  @Nightly
+  void replacesInTwoShardsWithOneUpgradedNode() throws Exception {
+    replaceInDefaultCluster(Releases.last(), name -> !name.equals("node3"), 2);
+  }
+
+  @Test
+  @Nightly
+  void replacesInTwoShardsWithOneNodeOfTheRelease() throws Exception {
+    replaceInDefaultCluster(Releases.last(), "node3"::equals, 2);
   }
 
   @Test
   @Nightly
   void replacesInADefaultClusterWithOneNodeOfTheRelease() throws Exception {
-    replaceInDefaultCluster(Releases.last(), "node3"::equals);
+    replaceInDefaultCluster(Releases.last(), "node3"::equals, 1);
   }
 
   /** The only node of its version is replaced, and then leads while another one is. */
-  private void replaceInDefaultCluster(String release, Predicate<String> runsRelease)
+  private void replaceInDefaultCluster(String release, Predicate<String> runsRelease, int shards)
       throws Exception {
-    Cluster cluster = workshop.cluster(ground(release, runsRelease), 3, "admin-api = true").start();
+    Cluster cluster =
+        workshop
+            .cluster(ground(release, runsRelease), 3, "admin-api = true", "shards = " + shards)
+            .start();
+    List<Integer> all = IntStream.range(0, shards).boxed().toList();
     assertVersions(cluster, release, runsRelease);
     writeAndRead(cluster);
     backUpAndImport(cluster, cluster.node(1));
 
-    replace(cluster, cluster.node(3), cluster.node(1), List.of(0));
-    replace(cluster, cluster.node(2), cluster.node(3), List.of(0));
+    replace(cluster, cluster.node(3), cluster.node(1), all);
+    replace(cluster, cluster.node(2), cluster.node(3), all);
   }
 
   private void run(String release, Predicate<String> runsRelease) throws Exception {
@@ -101,6 +118,7 @@ class MixedVersionsTest {
 
     readAcrossNodes(cluster, newcomer);
     backUpAndImport(cluster, newcomer);
+    assertThat(newcomer.shards()).as("others did the work").containsExactly(0);
     NodeProcess emptied = cluster.node(3);
     move(cluster, emptied, newcomer);
     split(cluster, newcomer);
@@ -185,7 +203,6 @@ class MixedVersionsTest {
     assertThat(stored(asker)).flatMap(TimeSeries::samples).isEmpty();
     String backup = asker.data().resolve("backups").resolve(name).toString();
     post(asker, "/api/v1/admin/tsdb/import?dir=" + URLEncoder.encode(backup, UTF_8));
-    assertThat(asker.shards()).as("others did the work").containsExactly(0);
     writeAndRead(cluster);
   }
 

@@ -6,7 +6,7 @@ import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.cluster.moves.PlacementEndpoint;
 import io.rafttsdb.node.cluster.moves.PlacementMetrics;
 import io.rafttsdb.node.cluster.moves.PlannerLoop;
-import io.rafttsdb.node.cluster.moves.ShardMembershipReconciler;
+import io.rafttsdb.node.cluster.moves.RowReconciler;
 import io.rafttsdb.node.cluster.recovery.RecoverShardEndpoint;
 import io.rafttsdb.node.cluster.split.ConfiguredScale;
 import io.rafttsdb.node.cluster.split.FirstSplit;
@@ -29,7 +29,7 @@ import java.util.List;
 final class PlacementAssembly {
 
   private final ShardTable table;
-  private final ShardMembershipReconciler shardMembers;
+  private final RowReconciler shardMembers;
   private final PlannerLoop planner;
   private final RetentionLoop retention;
   private final SplitCoordinator splits;
@@ -47,7 +47,7 @@ final class PlacementAssembly {
       Router.Builder router,
       List<MetricSource> metrics) {
     this.table = table;
-    this.shardMembers = new ShardMembershipReconciler(store, peers, monitor);
+    this.shardMembers = new RowReconciler(store, peers, monitor);
 
     PlacementMetrics placementMetrics = new PlacementMetrics(table);
     metrics.add(placementMetrics);

@@ -4,14 +4,11 @@ import io.rafttsdb.node.cluster.moves.PlacementEndpoint;
 import io.rafttsdb.node.cluster.moves.PlacementRows;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.text.JsonRecords;
-import io.rafttsdb.storage.api.KeyValue;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.stream.IntStream;
 
 /**
  * A shard that owns series, as the node of {@code --url} knows it. Shard numbers have gaps after a
@@ -34,38 +31,16 @@ public record ClusterShard(int number, int pieces, List<String> holders) {
 
   public static List<ClusterShard> all(ClusterClient cluster)
       throws IOException, InterruptedException {
-    Optional<List<ClusterShard>> placed = placed(cluster);
-    if (placed.isPresent()) {
-      return placed.get();
-    }
-    int count = cluster.status().shards().size();
-    if (count == 0) {
-      throw notStarted();
-    }
-    return IntStream.range(0, count)
-        .mapToObj(shard -> new ClusterShard(shard, count, List.of()))
-        .toList();
-  }
-
-  /** Empty if the cluster has never scaled out. */
-  private static Optional<List<ClusterShard>> placed(ClusterClient cluster)
-      throws IOException, InterruptedException {
     ClusterClient.Request request = cluster.request("GET", PlacementEndpoint.PATH);
     Answer answer = request.send();
     if (answer.statusCode() == 503) {
-      throw notStarted();
+      throw new IOException("has not started its shards yet; run the command again");
     }
     PlacementRows table =
         JsonRecords.read(
             answer.statusCode() == 200 ? answer.body() : request.send().text(),
             PlacementRows.class);
-    return table.revision() == KeyValue.ABSENT
-        ? Optional.empty()
-        : Optional.of(table.shards().stream().map(ClusterShard::of).toList());
-  }
-
-  private static IOException notStarted() {
-    return new IOException("has not started its shards yet; run the command again");
+    return table.shards().stream().map(ClusterShard::of).toList();
   }
 
   private static ClusterShard of(PlacementRows.Row row) {
@@ -87,7 +62,7 @@ public record ClusterShard(int number, int pieces, List<String> holders) {
         }
         return answers;
       } catch (IOException e) {
-        if (tries == TRIES || placed(cluster).isEmpty()) {
+        if (tries == TRIES || cluster.status().scaledOut() == null) {
           throw e;
         }
       }

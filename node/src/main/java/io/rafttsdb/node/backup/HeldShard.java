@@ -16,7 +16,7 @@ record HeldShard(ShardReplica replica, Piece piece) {
 
   /** Empty also while the replica is arriving or leaving: it may lack blocks, or get no entries. */
   static Optional<HeldShard> of(ShardMap shards, int shard) {
-    boolean mayMove = shards.hasStoredPlacement() && shard != Placement.HOME_SHARD;
+    boolean mayMove = shard != Placement.HOME_SHARD;
     return shards
         .replica(shard)
         .filter(replica -> !mayMove || replica.membership().present().isVoter(shards.self()))

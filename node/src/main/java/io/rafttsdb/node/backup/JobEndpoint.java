@@ -166,9 +166,6 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
 
   private List<HeldShard> replicas(List<Integer> numbers) throws BackupFailure {
     ShardMap shards = table.current();
-    if (!shards.hasStoredPlacement()) {
-      throw new BackupFailure(Kind.NOT_NOW, "this node knows of no scale-out yet");
-    }
     List<HeldShard> replicas = new ArrayList<>();
     for (int shard : numbers) {
       replicas.add(

@@ -100,7 +100,7 @@ public final class ShardJobs {
 
   private boolean haveMoved(ShardMap before) {
     ShardMap now = table.current();
-    return now.hasStoredPlacement() && !now.placement().rows().equals(before.placement().rows());
+    return !now.isEmpty() && !now.placement().rows().equals(before.placement().rows());
   }
 
   /** Whether other shards own the series now, as far as this node has applied shard 0's log. */

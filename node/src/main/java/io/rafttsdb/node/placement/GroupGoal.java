@@ -60,13 +60,7 @@ public record GroupGoal(
         Ids.of(voters), without(Ids.of(now.all()), Ids.of(voters)), List.of(), List.of(), false);
   }
 
-  /** For another shard without a placement table. */
-  public static GroupGoal following(Membership home, GroupView group) {
-    return new GroupGoal(
-        Ids.of(home.voters()), Ids.of(home.listeners()), List.of(), former(home, group), false);
-  }
-
-  /** For another shard with a placement table. */
+  /** For any other shard: the nodes that its row wants. */
   public static GroupGoal of(ShardRow row, Membership home, GroupView group) {
     return new GroupGoal(row.wanted(), List.of(), List.of(), former(home, group), false);
   }

@@ -15,7 +15,6 @@ import java.util.Set;
  *
  * @param blocks the ULIDs of the manifest's built blocks
  * @param copies of the members and newcomers that answered
- * @param following the other shards, if this is shard 0 and they take over its members
  */
 public record GroupView(
     int shard,
@@ -23,8 +22,7 @@ public record GroupView(
     List<String> voters,
     List<String> listeners,
     List<String> blocks,
-    Map<String, Copy> copies,
-    List<GroupView> following) {
+    Map<String, Copy> copies) {
 
   /** From the worst to the best. */
   public enum State {
@@ -90,7 +88,7 @@ public record GroupView(
         .toList();
   }
 
-  /** What keeps a node from having the log, and all blocks that can be had, in all these shards. */
+  /** What keeps a node from having the log, and all blocks that can be had. */
   public Optional<String> whyIncomplete(String node) {
     String name = Member.nameOf(node);
     if (state(node) == State.SILENT) {
@@ -112,7 +110,7 @@ public record GroupView(
                 + blocks.size()
                 + " blocks of shard "
                 + shard)
-        : following.stream().flatMap(other -> other.whyIncomplete(node).stream()).findFirst();
+        : Optional.empty();
   }
 
   /**
@@ -134,6 +132,6 @@ public record GroupView(
         all.put(node, Copy.of(State.STARTED));
       }
     });
-    return new GroupView(shard, leader, voters, listeners, blocks, all, following);
+    return new GroupView(shard, leader, voters, listeners, blocks, all);
   }
 }

@@ -54,8 +54,7 @@ public record HealingRules(Membership members, Placement table, Replacements rep
       return new Verdict.Refuse(name + " has not finished joining");
     }
     boolean isWhole =
-        !table.isStored()
-            || damage.shards().contains(Placement.HOME_SHARD)
+        damage.shards().contains(Placement.HOME_SHARD)
             || (begun != null && begun.pending() == Pending.NODE);
     String former = incarnation.isEmpty() ? member.incarnation() : incarnation;
     Pending pending = isWhole ? Pending.NODE : Pending.SHARDS;

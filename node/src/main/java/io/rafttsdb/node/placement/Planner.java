@@ -7,7 +7,6 @@ import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.util.Comparator;
@@ -94,7 +93,10 @@ public final class Planner {
       return table;
     }
     if (table.isOnAllNodes()) {
-      openRows().forEach(this::followMembers);
+      // The group of shard 0 is the list of members itself.
+      openRows().stream()
+          .filter(row -> row.shard() != Placement.HOME_SHARD)
+          .forEach(this::followMembers);
     } else {
       openRows().stream().filter(survey::isMoving).forEach(this::cancelIfStuck);
       restingRows().forEach(row -> vacate(row, node -> isGone(node, row)));
@@ -114,7 +116,7 @@ public final class Planner {
     }
     return table
         .withRows(table.rows().stream().map(row -> changed.getOrDefault(row.shard(), row)).toList())
-        .withZones(survey.zones())
+        .withZones(table.hasScaledOut() ? survey.zones() : table.zones())
         .withDraining(table.draining().stream().filter(survey.members()::contains).toList());
   }
 
@@ -138,16 +140,6 @@ public final class Planner {
   }
 
   private void followMembers(ShardRow row) {
-    if (row.shard() == Placement.HOME_SHARD) {
-      // Its group is the list of members, so the row only describes it.
-      Membership members = survey.members();
-      changed.put(
-          row.shard(),
-          row.withNodes(
-              members.voters().stream().map(Member::id).toList(),
-              members.all().stream().map(Member::id).toList()));
-      return;
-    }
     List<String> voters = survey.voters(row);
     List<String> wanted =
         nodes.keySet().stream()

@@ -51,7 +51,8 @@ public final class VoterRules {
                 group
                     .whyIncomplete(node)
                     .map(Wait::new)
-                    .or(() -> ofMajority(group, "with " + Member.nameOf(node), change.voters()))
+                    .or(() ->
+                        missingMajority(group, "with " + Member.nameOf(node), change.voters()))
                     .stream())
             .findFirst();
     if (early.isPresent() || goal.isForced()) {
@@ -59,45 +60,24 @@ public final class VoterRules {
     }
     List<String> staying = without(both(change.voters(), change.listeners()), goal.givenUp());
     return both(going, without(group.listeners(), both(coming, change.listeners()))).stream()
-        .flatMap(node -> ofLeaving(group, node, staying, goal.givenUp().contains(node)).stream())
+        .flatMap(node ->
+            objectionToLeaving(group, node, staying, goal.givenUp().contains(node)).stream())
         .findFirst();
   }
 
-  /**
-   * The shards that follow are judged now, since the node will not run for long once it has left.
-   */
-  private static Optional<Wait> ofLeaving(
+  private static Optional<Wait> objectionToLeaving(
       GroupView group, String node, List<String> staying, boolean isGivenUp) {
-    if (!group.contains(node)) {
-      return Optional.empty();
-    }
     List<String> rest = without(group.voters(), List.of(node));
     Optional<Wait> asVoter =
         group.voters().contains(node)
-            ? ofMajority(group, "without " + Member.nameOf(node), rest)
-                .or(() -> ofBlocks(group, node, rest))
+            ? missingMajority(group, "without " + Member.nameOf(node), rest)
+                .or(() -> scarceBlocks(group, node, rest))
             : Optional.empty();
-    return asVoter
-        .or(() -> ofLastCopies(group, node, staying, isGivenUp))
-        .or(() ->
-            group.following().stream()
-                .flatMap(other ->
-                    ofLeaving(other, node, staying, isGivenUp)
-                        .or(() -> ofFormerVoters(group, other, node))
-                        .stream())
-                .findFirst());
+    return asVoter.or(() -> lastCopies(group, node, staying, isGivenUp));
   }
 
-  /** They would count towards the majorities of the rest, and may be switched off at any time. */
-  private static Optional<Wait> ofFormerVoters(GroupView home, GroupView other, String leaving) {
-    List<String> former = only(other.voters(), node -> !home.contains(node));
-    return former.isEmpty() || !other.voters().contains(leaving)
-        ? Optional.empty()
-        : Optional.of(
-            new Wait("waiting for shard " + other.shard() + " to remove " + names(former)));
-  }
-
-  private static Optional<Wait> ofMajority(GroupView group, String change, List<String> voters) {
+  private static Optional<Wait> missingMajority(
+      GroupView group, String change, List<String> voters) {
     List<String> running = only(voters, group::runs);
     if (!isMajority(running, voters)) {
       return Optional.of(
@@ -127,7 +107,7 @@ public final class VoterRules {
                     + group.shard()));
   }
 
-  private static Optional<Wait> ofBlocks(GroupView group, String leaving, List<String> rest) {
+  private static Optional<Wait> scarceBlocks(GroupView group, String leaving, List<String> rest) {
     Set<String> lastCopies = Set.copyOf(group.blocksOnlyOn(leaving));
     List<String> scarce =
         group.blocks().stream()
@@ -144,7 +124,7 @@ public final class VoterRules {
                     + describe(scarce, group.shard())));
   }
 
-  private static Optional<Wait> ofLastCopies(
+  private static Optional<Wait> lastCopies(
       GroupView group, String leaving, List<String> staying, boolean isGivenUp) {
     List<String> blocks = group.blocksOnlyOn(leaving, only(staying, group::contains));
     List<String> served = blocks.stream().filter(block -> group.has(leaving, block)).toList();

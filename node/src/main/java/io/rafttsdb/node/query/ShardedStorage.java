@@ -103,7 +103,7 @@ final class ShardedStorage {
     return shards.allLocal().isEmpty();
   }
 
-  /** Empty unless the cluster has stored a placement table. */
+  /** Empty outside a cluster. */
   Optional<Placement> placement() {
     return shards.placement();
   }

@@ -76,9 +76,6 @@ final class ClusterRead implements ShardSet.Home {
 
   /** A retired shard is known, and needs no wait: its children began with all that it had. */
   private boolean isUnknown(int shard) {
-    if (!atStart.hasStoredPlacement()) {
-      return shard >= atStart.shardCount();
-    }
     ShardSplit split = atStart.placement().split();
     return shard >= atStart.placement().nextShard()
         || (split != null && !split.isSwitched() && split.children().contains(shard));
@@ -100,9 +97,12 @@ final class ClusterRead implements ShardSet.Home {
     return sources;
   }
 
-  /** Whether other nodes may be asked. Without a stored table they may be too old for that. */
+  /**
+   * Whether other nodes may be asked. Until a scale-out, a node that has every shard answers alone,
+   * and reports its own failure rather than that of a search.
+   */
   boolean mayAskOthers(ShardMap map) {
-    return node.isRemoteOnly || map.hasStoredPlacement();
+    return node.isRemoteOnly || map.hasScaledOut() || !LocalReplicas.areComplete(map);
   }
 
   Freshness freshness(ShardMap map, int shard) {
@@ -210,7 +210,7 @@ final class ClusterRead implements ShardSet.Home {
 
   @Override
   public Optional<Placement> placement() {
-    return atStart.hasStoredPlacement() ? Optional.of(atStart.placement()) : Optional.empty();
+    return Optional.of(atStart.placement());
   }
 
   @Override

@@ -33,14 +33,27 @@ final class LocalReplicas {
 
   final LongAdder unconfirmed = new LongAdder();
 
-  /** A replica that is still joining may lack blocks, and one that has left gets no entries. */
+  /**
+   * A replica that is still joining may lack blocks, and one that has left gets no entries. Shard 0
+   * never moves, and is read on every member.
+   */
   static Optional<ShardReplica> readable(ShardMap map, int shard) {
     return map.replica(shard)
         .filter(replica ->
-            !map.hasStoredPlacement()
+            shard == Placement.HOME_SHARD
                 || (map.placement().isHolder(replica.self().id(), shard)
                     && !replica.isDismissed()
                     && replica.membership().present().isVoter(replica.self())));
+  }
+
+  /** Whether every series can be read here, from a replica that is not about to leave. */
+  static boolean areComplete(ShardMap map) {
+    for (int shard : map.routes().shards()) {
+      if (readable(map, shard).isEmpty() || ShardLocator.isLeaving(map, shard, map.self().id())) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** A barrier that passed, and its start time: the replica has all that was committed by then. */

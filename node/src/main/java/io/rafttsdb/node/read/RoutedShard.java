@@ -96,7 +96,7 @@ final class RoutedShard implements ShardSource {
   @Override
   public boolean isExpectedHere() {
     return !read.node.isRemoteOnly
-        && (!map.hasStoredPlacement() || map.placement().isHolder(map.self().id(), shard))
+        && map.placement().isHolder(map.self().id(), shard)
         && !ShardLocator.isLeaving(map, shard, map.self().id());
   }
 

@@ -100,9 +100,8 @@ public final class ShardLocator implements MetricSource {
 
     List<Member> holders = new ArrayList<>(map.holders(shard));
     Collections.rotate(holders, self.hashCode() + shard); // spreads the nodes over the replicas
-    Placement placement = map.hasStoredPlacement() ? map.placement() : null;
-    Predicate<String> isNear =
-        id -> placement == null || placement.zoneOf(id).equals(placement.zoneOf(self));
+    Placement placement = map.placement();
+    Predicate<String> isNear = id -> placement.zoneOf(id).equals(placement.zoneOf(self));
     Preference last = preferred.get(shard);
     if (last != null
         && !isNear.test(last.memberId)
@@ -124,7 +123,7 @@ public final class ShardLocator implements MetricSource {
    * there for entries that never come.
    */
   static boolean isLeaving(ShardMap map, int shard, String memberId) {
-    return map.hasStoredPlacement()
+    return shard != Placement.HOME_SHARD
         && map.placement().row(shard).filter(row -> !row.wanted().contains(memberId)).isPresent();
   }
 

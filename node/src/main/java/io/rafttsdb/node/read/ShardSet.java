@@ -102,7 +102,7 @@ public final class ShardSet {
     return home.settings();
   }
 
-  /** The stored placement table when the read began. */
+  /** The placement table when the read began; empty outside a cluster. */
   public Optional<Placement> placement() {
     return home.placement();
   }

@@ -50,8 +50,7 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
     }
     int shard = ShardTable.shardOf(request);
     if (LeaderRequest.wasPassed(request)) {
-      ShardReplica replica = shards.replica(shard).orElse(null);
-      return replica == null || (shards.hasStoredPlacement() && !replica.isLeader())
+      return shards.replica(shard).isEmpty()
           ? ShardLeaders.misdirected(shards, shard)
           : once(shard);
     }
@@ -62,9 +61,10 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
   private static ApiError unknownShard(ShardMap shards) {
     return ApiError.badParameter(
         ShardTable.SHARD_PARAMETER,
-        shards.hasStoredPlacement()
-            ? "the shards with series are " + shards.routes().shards()
-            : "the cluster has " + shards.shardCount() + " shards");
+        "the cluster has "
+            + shards.shardCount()
+            + " shards with series: "
+            + shards.routes().shards());
   }
 
   private HttpReply cover(ShardMap shards, Piece whole, boolean areNew)
@@ -135,7 +135,7 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
 
   private boolean isInSplit(int shard) {
     ShardMap shards = leaders.table().current();
-    if (!shards.hasStoredPlacement()) {
+    if (shards.isEmpty()) {
       return false;
     }
     ShardSplit split = shards.placement().split();

@@ -37,12 +37,13 @@ final class BacklogWatch {
 
   /** The map must not be empty. */
   void observe(ShardMap shards, boolean areReadsStalled, long nowMs) {
+    boolean isOnAllNodes = shards.placement().isOnAllNodes();
     // Once shards have voters of their own, any of them can be down while shard 0 has a leader.
-    if (shards.home().leader() != null && !(areReadsStalled && shards.hasStoredPlacement())) {
+    if (shards.home().leader() != null && (isOnAllNodes || !areReadsStalled)) {
       backlog.available(nowMs);
     }
     shards.localReplicas().forEach(each -> backlog.saw(each.takeOldestWrittenMs(), nowMs));
-    long publishedMs = shards.hasStoredPlacement() ? publishedMs() : 0;
+    long publishedMs = isOnAllNodes ? 0 : publishedMs();
     if (publishedMs <= nowMs) {
       backlog.pendingAt(publishedMs);
     }
@@ -59,7 +60,7 @@ final class BacklogWatch {
 
   /** Without a replica of the parent, a planned split counts as sealed. */
   private static boolean hasSealedShard(ShardMap shards) {
-    ShardSplit split = shards.hasStoredPlacement() ? shards.placement().split() : null;
+    ShardSplit split = shards.placement().split();
     if (split != null && !split.isSwitched() && shards.replica(split.parent().shard()).isEmpty()) {
       return true;
     }
@@ -80,7 +81,8 @@ final class BacklogWatch {
   }
 
   boolean hasNews(ShardMap shards, long nowMs) {
-    return shards.hasStoredPlacement()
+    return !shards.isEmpty()
+        && !shards.placement().isOnAllNodes()
         && backlog.isExpected(nowMs)
         && nowMs - backlog.lastOldMs() < PUBLISH_PERIOD_MS
         && Math.abs(backlog.lastOldMs() - publishedMs()) >= PUBLISH_PERIOD_MS;

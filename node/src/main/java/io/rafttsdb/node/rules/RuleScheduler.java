@@ -160,7 +160,7 @@ final class RuleScheduler implements AutoCloseable {
     }
     watchWrites(shards);
     // Where all nodes have all shards, a listener is a node that is still joining.
-    boolean haveListenersJoined = shards.hasStoredPlacement() && !shards.placement().isOnAllNodes();
+    boolean haveListenersJoined = !shards.placement().isOnAllNodes();
     Membership all = shards.members();
     List<String> members =
         (haveListenersJoined ? all.all() : all.voters()).stream().map(Member::name).toList();

@@ -45,8 +45,8 @@ public final class PlacementSettings {
     if (texts.containsKey(REPLICAS.name())) {
       changed = withReplicas(changed, members, wanted.get(REPLICAS));
     }
-    // Storing a table changes how nodes join and leave, which only scale-out may do.
-    if (!table.isStored() && !changed.equals(table)) {
+    // These settings would be accepted, and do nothing.
+    if (!table.hasScaledOut() && !changed.equals(table)) {
       throw new IllegalArgumentException(
           String.join(", ", texts.keySet())
               + ": it can be changed only after raft-tsdb scale-out; until then no replica moves");

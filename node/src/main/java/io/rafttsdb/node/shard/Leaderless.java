@@ -103,8 +103,7 @@ public final class Leaderless {
   private static List<ShardReplica> withSeries(ShardMap map) {
     return map.localReplicas().stream()
         .filter(each -> map.routes().pieceOf(each.shard()).isPresent())
-        .filter(each ->
-            !map.hasStoredPlacement() || map.placement().isHolder(map.self().id(), each.shard()))
+        .filter(each -> map.placement().isHolder(map.self().id(), each.shard()))
         .toList();
   }
 

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The placement table: which shards have the series, and which nodes have the shards. It is one
- * key-value of shard 0, described in docs/format/placement.md. A cluster that has never scaled out
- * stores none, and its table is {@linkplain #initial computed}.
+ * key-value of shard 0, described in docs/format/placement.md. "Every node has all data" is one of
+ * its values, and the one with which a cluster {@linkplain #initial begins}.
  *
  * @param revision of the key-value that this was read from or is derived from
  * @param replicas copies of each shard, or {@link #ALL_NODES}
@@ -76,8 +76,8 @@ public record Placement(
 
   /** The shards of the bootstrap, each on all members. */
   public static Placement initial(UUID clusterId, int shards, Membership members) {
-    List<String> voters = members.voters().stream().map(Member::id).toList();
-    List<String> all = members.all().stream().map(Member::id).toList();
+    List<String> voters = idsOf(members.voters());
+    List<String> all = idsOf(members.all());
     List<ShardRow> rows =
         IntStream.range(0, shards)
             .mapToObj(shard -> new ShardRow(shard, new Piece(shard, shards), voters, all, ""))
@@ -86,14 +86,45 @@ public record Placement(
   }
 
   /**
-   * If not, shards have {@link #replicas} copies, and shard 0 may have listeners that never vote.
+   * Whether every voter of shard 0 has every shard, so that a listener is a node that is still
+   * joining. Otherwise shards have {@link #replicas} copies, and listeners may never vote.
    */
   public boolean isOnAllNodes() {
     return replicas == ALL_NODES || row(HOME_SHARD).isPresent();
   }
 
-  public boolean isStored() {
-    return revision != KeyValue.ABSENT;
+  /** Whether a scale-out was ever begun. Until then the shards are those of the bootstrap. */
+  public boolean hasScaledOut() {
+    return nextShard > rows.size() || !goal.equals(ScaleGoal.NONE);
+  }
+
+  /**
+   * The group of shard 0 is the list of members, so its row can only describe that group. During
+   * the split of shard 0 the row stays as it was planned.
+   */
+  public Placement withHomeRowOf(Membership members) {
+    return row(HOME_SHARD)
+        .filter(_ -> split == null || !split.involves(HOME_SHARD))
+        .map(row -> withRow(row.withNodes(idsOf(members.voters()), idsOf(members.all()))))
+        .orElse(this);
+  }
+
+  /**
+   * Adds the members of a shard's group to its holders. A node deletes a replica that it does not
+   * hold, so the holders must always include the group.
+   */
+  public Placement withHolders(int shard, Membership group) {
+    return row(shard)
+        .map(row -> {
+          List<String> holders =
+              Stream.concat(row.holders().stream(), idsOf(group.all()).stream()).toList();
+          return withRow(row.withNodes(row.wanted(), holders));
+        })
+        .orElse(this);
+  }
+
+  private static List<String> idsOf(List<Member> members) {
+    return members.stream().map(Member::id).toList();
   }
 
   /** Empty unless the shard owns series. */

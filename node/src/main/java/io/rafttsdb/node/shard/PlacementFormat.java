@@ -4,6 +4,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Transaction;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,13 @@ public final class PlacementFormat {
         List.of(new Transaction.Condition(KeyValue.PLACEMENT_KEY, changed.revision())),
         List.of(new Transaction.Change(KeyValue.PLACEMENT_KEY, write(changed))),
         null);
+  }
+
+  /** The key-value with the table, as far as this replica of shard 0 has applied its log. */
+  public static Optional<KeyValue> findIn(ShardReader home) {
+    return home.keyValues(KeyValue.PLACEMENT_KEY).stream()
+        .filter(each -> each.key().equals(KeyValue.PLACEMENT_KEY))
+        .findFirst();
   }
 
   public static String write(Placement placement) {

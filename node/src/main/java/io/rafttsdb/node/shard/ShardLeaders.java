@@ -120,7 +120,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
         if (wasSent && (request.repeat() == Repeat.NEVER || isOver(deadline))) {
           throw unanswered(request, asked, e);
         }
-        if (request.shard() == Placement.HOME_SHARD || !shards.hasStoredPlacement()) {
+        if (request.shard() == Placement.HOME_SHARD) {
           break; // the local replica learns of the next leader as soon as any other
         }
       }
@@ -156,7 +156,8 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
   }
 
   static String noLeader(ShardMap shards, int shard) {
-    return "no leader is known" + (shards.hasStoredPlacement() ? " for shard " + shard : "");
+    boolean isOnlyShard = shard == Placement.HOME_SHARD && shards.shardCount() == 1;
+    return "no leader is known" + (isOnlyShard ? "" : " for shard " + shard);
   }
 
   /** Answers on the leader of the shard that a request names, and turns it away elsewhere. */
@@ -173,8 +174,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
 
   /**
    * The reply to a peer's request for a shard that this node does not lead: 421, with the leader if
-   * the local replica knows it. A node without a placement table, which may also be starting,
-   * answers 503 with the same header.
+   * the local replica knows it.
    */
   public static HttpReply misdirected(ShardMap shards, int shard) {
     ShardReplica replica = shards.replica(shard).orElse(null);
@@ -188,10 +188,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
       reason =
           "this node is no longer the leader; retry the request. The leader is " + leader.name();
     }
-    HttpReply reply =
-        shards.hasStoredPlacement()
-            ? HttpReply.text(MISDIRECTED, reason)
-            : HttpReply.unavailable(reason);
-    return reply.withHeader(LeaderHints.HEADER, leader == null ? "" : leader.id());
+    return HttpReply.text(MISDIRECTED, reason)
+        .withHeader(LeaderHints.HEADER, leader == null ? "" : leader.id());
   }
 }

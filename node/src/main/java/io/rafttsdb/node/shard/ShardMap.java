@@ -31,9 +31,12 @@ public final class ShardMap {
   private final @Nullable Placement stored;
   private final SeriesRoutes routes;
 
-  /**
-   * An entry of shard 0 after which the table was still this one. Each request asks several times.
-   */
+  /** The table with the row of shard 0 for these members, which every query asks for. */
+  private record Described(Membership members, Placement placement) {}
+
+  private volatile @Nullable Described described;
+
+  /** The last index of shard 0 at which the table was found unchanged, to skip the next look-up. */
   private volatile long checkedIndex = Long.MIN_VALUE;
 
   /** Takes one replica of each shard of the bootstrap. */
@@ -54,13 +57,9 @@ public final class ShardMap {
   }
 
   private static @Nullable KeyValue appliedTable(List<ShardReplica> replicas) {
-    List<KeyValue> found =
-        replicas.isEmpty()
-            ? List.of()
-            : replicas.getFirst().storage().keyValues(KeyValue.PLACEMENT_KEY);
-    return found.isEmpty() || !found.getFirst().key().equals(KeyValue.PLACEMENT_KEY)
+    return replicas.isEmpty()
         ? null
-        : found.getFirst();
+        : PlacementFormat.findIn(replicas.getFirst().storage()).orElse(null);
   }
 
   /** Whether shard 0 has applied another placement table since this map was made. */
@@ -95,18 +94,40 @@ public final class ShardMap {
     return routes;
   }
 
-  /** The map must not be empty. Computed at each call unless {@link #hasStoredPlacement}. */
+  /** The map must not be empty. */
   public Placement placement() {
-    return stored != null ? stored : Placement.initial(clusterId(), initialShards, members());
+    if (stored == null) {
+      return firstPlacement();
+    }
+    Membership members = members();
+    Described last = described;
+    if (last == null || !last.members.equals(members)) {
+      last = new Described(members, stored.withHomeRowOf(members));
+      described = last;
+    }
+    return last.placement;
   }
 
-  public boolean hasStoredPlacement() {
-    return stored != null;
+  /**
+   * Stands in for the table until {@code FirstTable} has stored it. Release 0.4.0 may have left a
+   * change of members half done, so a group can have nodes that shard 0 does not.
+   */
+  private Placement firstPlacement() {
+    Placement first = Placement.initial(clusterId(), initialShards, members());
+    for (ShardReplica replica : replicas) {
+      first = first.withHolders(replica.shard(), replica.membership().present());
+    }
+    return first;
+  }
+
+  /** See {@link Placement#hasScaledOut}; false if the map is empty. */
+  public boolean hasScaledOut() {
+    return stored != null && stored.hasScaledOut();
   }
 
   /** Whether the table has a split, or a replica on this node is still sealed for one. */
   public boolean isSplitting() {
-    return (hasStoredPlacement() && placement().split() != null)
+    return (!isEmpty() && placement().split() != null)
         || localReplicas().stream().anyMatch(shard -> shard.storage().seal().isPresent());
   }
 
@@ -138,9 +159,7 @@ public final class ShardMap {
     Member known = local == null ? null : local.leader();
     if (known != null
         || (local != null
-            && (stored == null
-                || shard == Placement.HOME_SHARD
-                || local.membership().present().isVoter(self())))) {
+            && (shard == Placement.HOME_SHARD || local.membership().present().isVoter(self())))) {
       return known;
     }
     return hints.among(shard, otherHolders(shard));
@@ -179,6 +198,11 @@ public final class ShardMap {
   /** The cluster's members as this node knows them. The map must not be empty. */
   public Membership members() {
     return home().membership().present();
+  }
+
+  /** Whether no election can undo {@code members} any more. The map must not be empty. */
+  public boolean areCommitted(Membership members) {
+    return members.settled() && members.index() <= home().status().commitIndex();
   }
 
   /** This node as a member. The map must not be empty. */

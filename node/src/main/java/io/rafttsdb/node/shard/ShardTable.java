@@ -233,13 +233,14 @@ public final class ShardTable {
             : "shard " + each.shard() + ": " + status.reason();
       }
     }
-    if (!present.hasStoredPlacement()) {
-      for (int shard : present.routes().shards()) {
-        if (present.replica(shard).isEmpty()) {
+    // After a split the children start on all nodes at once, and no node would be left ready.
+    if (!present.hasScaledOut()) {
+      for (ShardRow row : present.placement().rows()) {
+        if (present.replica(row.shard()).isEmpty() && row.wanted().contains(present.self().id())) {
           return "shard "
-              + shard
-              + ": the replica is not running. If its directory is missing, put it back or have this"
-              + " node replaced (raft-tsdb replace-node)";
+              + row.shard()
+              + ": the replica is not running. If its directory is missing, it is copied from the"
+              + " other nodes; if none has it, put the directory back";
         }
       }
     }
@@ -255,7 +256,7 @@ public final class ShardTable {
    * at once, and its parent leaves them at once: waiting for those would leave no node ready.
    */
   private static boolean isNeeded(ShardMap shards, ShardReplica replica) {
-    if (replica.shard() == Placement.HOME_SHARD || !shards.hasStoredPlacement()) {
+    if (replica.shard() == Placement.HOME_SHARD) {
       return true;
     }
     Member self = replica.self();

@@ -24,7 +24,6 @@ final class GroupGoalTest {
   private static final String BLOCK = "01BLOCK";
 
   private final Map<String, Copy> copies = new HashMap<>();
-  private List<GroupView> following = List.of();
 
   GroupGoalTest() {
     set("abcde", State.CAUGHT_UP, BLOCK);
@@ -51,8 +50,7 @@ final class GroupGoalTest {
         change(members).voters(),
         change(members).listeners(),
         List.of(BLOCK),
-        Map.copyOf(copies),
-        following);
+        Map.copyOf(copies));
   }
 
   private static GroupGoal goal(String members, String replaced) {
@@ -142,10 +140,6 @@ final class GroupGoalTest {
     assertWaits(next("abc", "ab"), Obstacle.IN_PROGRESS, "[b] to catch up");
     set("b", State.CAUGHT_UP);
     assertWaits(next("abc", "ab"), Obstacle.IN_PROGRESS, BLOCK);
-
-    following = List.of(view("abc"));
-    set("b", State.CAUGHT_UP, BLOCK);
-    assertWaits(next("abc", "ab"), Obstacle.IN_PROGRESS, BLOCK);
   }
 
   @Test
@@ -173,19 +167,6 @@ final class GroupGoalTest {
     set("abe", State.CAUGHT_UP);
     GroupGoal withoutC = new GroupGoal(nodes("ab"), List.of(), List.of(), nodes("c"), false);
     assertWaits(withoutC.next(view("abc+d")), Obstacle.IN_PROGRESS, "which only d has");
-
-    following = List.of(view("abc+d"));
-    set("ab", State.CAUGHT_UP, BLOCK);
-    assertWaits(next("ab+d", "ab"), Obstacle.IN_PROGRESS, "which only d has");
-  }
-
-  @Test
-  void aVoterLeavesOnlyOnceAllShardsHaveRemovedTheOneBefore() {
-    following = List.of(view("abcd"));
-    assertWaits(next("abd", "ab"), Obstacle.IN_PROGRESS, "shard 1 to remove [c]");
-    // That removal waits for the successor d, so a d that never arrives must be able to leave.
-    following = List.of(view("abc+d"));
-    assertThat(next("abd", "ab")).isEqualTo(change("ab"));
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.rafttsdb.node.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.placement.SimulatedMembers.Command;
 import io.rafttsdb.node.placement.SimulatedMembers.Layout;
 import io.rafttsdb.testing.SeededTest;
 import java.util.List;
@@ -60,6 +61,42 @@ final class MembersSimulationTest {
       cluster.await("healing", healing::isOver);
       cluster.awaitWhole();
     }
+  }
+
+  /** The seed chooses the kind of change, and after how many of its steps the upgrade begins. */
+  @SeededTest(value = 40, quick = 10)
+  void aChangeThatTheLastReleaseBeganIsFinishedOrSafelyAbandoned(long seed) {
+    Random random = new Random(seed);
+    SimulatedMembers cluster = SimulatedMembers.ofLastRelease(random);
+    cluster.command(Command.ADD, "");
+    cluster.awaitWhole();
+    cluster.upgradeAfter(1 + Math.floorMod(seed / 5, 8));
+    cluster.command(Command.values()[Math.floorMod(seed, 5)], cluster.any(cluster.home.members()));
+    finishUpgrade(cluster);
+    cluster.command();
+    cluster.awaitWhole();
+  }
+
+  @SeededTest(value = 18, quick = 6)
+  void aHealingThatTheLastReleaseBeganIsFinished(long seed) {
+    Random random = new Random(seed);
+    SimulatedMembers cluster = SimulatedMembers.ofLastRelease(random);
+    SimulatedHealing healing = new SimulatedHealing(cluster, new HealingLedger(cluster), random);
+    cluster.eachRound = healing::round;
+    cluster.upgradeAfter(Math.floorMod(seed / 2, 9));
+    if (seed % 2 == 0) {
+      healing.damageSoon(1);
+    } else {
+      healing.interruptReplaceNode();
+    }
+    cluster.await("healing", healing::isOver);
+    finishUpgrade(cluster);
+  }
+
+  private static void finishUpgrade(SimulatedMembers cluster) {
+    cluster.upgradeAfter(0);
+    cluster.await("the first table", cluster::hasTable);
+    cluster.awaitWhole();
   }
 
   private static Layout layout(long seed) {

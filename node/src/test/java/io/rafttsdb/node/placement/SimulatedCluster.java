@@ -278,14 +278,7 @@ public final class SimulatedCluster {
       }
     });
     GroupView view =
-        new GroupView(
-                row.shard(),
-                group.leader,
-                group.voters,
-                group.listeners,
-                List.of(),
-                copies,
-                List.of())
+        new GroupView(row.shard(), group.leader, group.voters, group.listeners, List.of(), copies)
             .with(reports, group.rowRevision);
     GroupGoal goal = new GroupGoal(row.wanted(), List.of(), List.of(), List.of(), false);
     List<String> holders = goal.neededHolders(row, view);

@@ -243,8 +243,7 @@ final class SimulatedHealing {
                     && !DiskHistory.isForgotten(
                         history.committedIn(shard.number),
                         shard.entryFrom(history.committedIn(shard.number).index()))
-                    && HealingRules.whyNeeded(
-                            shard.view(List.of(), List.of()), cluster.members(), name)
+                    && HealingRules.whyNeeded(shard.view(List.of()), cluster.members(), name)
                         .isEmpty());
   }
 
@@ -252,7 +251,12 @@ final class SimulatedHealing {
     String name = node.name();
     Damage damage = damaged.get(node.id());
     if (damage != null) {
-      decide(node, damage);
+      // Without a table, release 0.4.0 heals a node only as a whole.
+      decide(
+          node,
+          cluster.actsAsLastRelease()
+              ? new Damage(Damage.WHOLE_NODE, damage.reason(), damage.intervalMs())
+              : damage);
     } else if (!cluster.down.contains(node.id())) {
       if (replacements.unfinished(name).isPresent() && join(node) && hasItsCopies(node)) {
         replacements = replacements.ending(name);
@@ -324,9 +328,11 @@ final class SimulatedHealing {
     Membership now = cluster.members();
     GroupGoal goal =
         GroupGoal.joining(now, node, HomeVoters.getsVote(cluster.table(), now, node, false));
+    boolean isOfLastRelease = cluster.actsAsLastRelease();
     boolean isRefused =
-        cluster.table().isStored() && goal.replaced().stream().anyMatch(cluster::mayHaveLastCopies);
-    return !isRefused && cluster.stepHome(goal, List.of(node.id())) instanceof GroupStep.Rest;
+        !isOfLastRelease && goal.replaced().stream().anyMatch(cluster::mayHaveLastCopiesOfOthers);
+    return !isRefused
+        && cluster.stepHome(goal, List.of(node.id()), isOfLastRelease) instanceof GroupStep.Rest;
   }
 
   private boolean hasItsCopies(Member node) {

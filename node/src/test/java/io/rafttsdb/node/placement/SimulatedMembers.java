@@ -17,14 +17,17 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** A cluster whose members an operator changes, in rounds of faults and of the leaders' steps. */
 final class SimulatedMembers {
 
   enum Layout {
-    NO_TABLE,
+    /** The shards of the bootstrap, of which shard 0 has series too. */
+    NEVER_SPLIT,
     ON_ALL_NODES,
     THREE_COPIES
   }
@@ -52,7 +55,17 @@ final class SimulatedMembers {
   final List<SimulatedShard> shards = new ArrayList<>();
   final SimulatedShard home;
   private final HealthHistory health = new HealthHistory();
-  private Placement table;
+  private final UUID clusterId;
+
+  /** Null while the cluster is one that release 0.4.0 has founded. */
+  private @Nullable Placement stored;
+
+  /** The changes of any group's members after which the first nodes are upgraded. */
+  private int changesToUpgrade = Integer.MAX_VALUE;
+
+  /** The rounds for which both releases then take turns. */
+  private int mixedRounds;
+
   private int nodes = 3;
   private long nanos;
   private boolean isForced;
@@ -64,15 +77,63 @@ final class SimulatedMembers {
     IntStream.range(0, 3)
         .forEach(shard -> shards.add(new SimulatedShard(shard, founders, down, random)));
     home = shards.getFirst();
-    table =
+    Placement split =
         new SimulatedCluster(0, nodes, 2, layout == Layout.THREE_COPIES ? 3 : Placement.ALL_NODES)
             .table;
+    clusterId = split.clusterId();
+    stored = layout == Layout.NEVER_SPLIT ? firstTable() : split;
+  }
+
+  /** A cluster without a table, which follows {@link LastRelease} until {@link #upgradeAfter}. */
+  static SimulatedMembers ofLastRelease(Random random) {
+    SimulatedMembers cluster = new SimulatedMembers(Layout.NEVER_SPLIT, random);
+    cluster.stored = null;
+    return cluster;
+  }
+
+  /** Begins a rolling upgrade once groups have changed their members this many more times. */
+  void upgradeAfter(int changes) {
+    changesToUpgrade = changes;
+    mixedRounds = random.nextBoolean() ? 0 : random.nextInt(40);
+  }
+
+  boolean hasTable() {
+    return stored != null;
+  }
+
+  /** Whether the next step is that of a leader of release 0.4.0 which has no table. */
+  boolean actsAsLastRelease() {
+    return stored == null && (changesToUpgrade > 0 || (mixedRounds > 0 && random.nextBoolean()));
   }
 
   Placement table() {
-    return layout == Layout.NO_TABLE
-        ? Placement.initial(table.clusterId(), shards.size(), members())
-        : table;
+    return stored == null ? firstTable() : stored.withHomeRowOf(members());
+  }
+
+  private Placement firstTable() {
+    Placement first = Placement.initial(clusterId, shards.size(), members());
+    // The node that stores it may have no replica of the other shards, and so not know their
+    // groups.
+    for (SimulatedShard shard : nodes % 2 == 0 ? shards : List.of(home)) {
+      first = first.withHolders(shard.number, membersOf(shard));
+    }
+    return first;
+  }
+
+  /** As {@code FirstTable} does. */
+  private void storeFirstTableIfDue() {
+    if (stored != null || changesToUpgrade > 0) {
+      return;
+    }
+    mixedRounds = Math.max(0, mixedRounds - 1);
+    boolean lacksReplica =
+        home.running(home.members()).stream()
+            .anyMatch(node ->
+                others().stream()
+                    .anyMatch(shard -> !shard.replicas.containsKey(node) || shard.isEmptied(node)));
+    if (home.hasLeader() && (mixedRounds == 0 || lacksReplica)) {
+      stored = firstTable();
+    }
   }
 
   long nowMs() {
@@ -80,11 +141,15 @@ final class SimulatedMembers {
   }
 
   Membership members() {
+    return membersOf(home);
+  }
+
+  private static Membership membersOf(SimulatedShard shard) {
     return new Membership(
         1,
         true,
-        home.voters().stream().map(SimulatedCluster::member).toList(),
-        home.listeners.stream().map(SimulatedCluster::member).toList());
+        shard.voters().stream().map(SimulatedCluster::member).toList(),
+        shard.listeners.stream().map(SimulatedCluster::member).toList());
   }
 
   List<SimulatedShard> others() {
@@ -95,21 +160,51 @@ final class SimulatedMembers {
     return some.get(random.nextInt(some.size()));
   }
 
+  enum Command {
+    ADD,
+    /** The operator does not repeat the command after an upgrade, and later removes the node. */
+    ABANDONED_ADD,
+    REPLACE,
+    REMOVE,
+    REMOVE_LOST,
+    OUTLAST
+  }
+
   void command() {
     String node = any(home.members());
+    command(
+        switch (random.nextInt(home.members().size() > 3 ? 6 : 3)) {
+          case 0, 1 -> Command.ADD;
+          case 2 -> Command.REPLACE;
+          case 3 -> Command.REMOVE;
+          case 4 -> Command.REMOVE_LOST;
+          default -> Command.OUTLAST;
+        },
+        node);
+  }
+
+  /** {@code node} is the member that leaves or fails, if the command has one. */
+  void command(Command command, String node) {
     isForced = false;
-    switch (random.nextInt(home.members().size() > 3 ? 6 : 3)) {
-      case 0, 1 -> join(SimulatedCluster.id(nodes++));
-      case 2 -> {
-        lose(node);
-        join(successorOf(node));
+    switch (command) {
+      case ADD -> join(SimulatedCluster.id(nodes++), () -> false);
+      case ABANDONED_ADD -> {
+        String newcomer = SimulatedCluster.id(nodes++);
+        join(newcomer, this::hasTable);
+        int[] rounds = {random.nextInt(50)};
+        await("the operator's return", () -> rounds[0]-- == 0);
+        remove(newcomer);
       }
-      case 3 -> remove(node);
-      case 4 -> {
+      case REPLACE -> {
+        lose(node);
+        join(successorOf(node), () -> false);
+      }
+      case REMOVE -> remove(node);
+      case REMOVE_LOST -> {
         lose(node);
         remove(node);
       }
-      default -> outlast(node);
+      case OUTLAST -> outlast(node);
     }
     changing = "";
     await(
@@ -150,30 +245,35 @@ final class SimulatedMembers {
         () ->
             layout != Layout.THREE_COPIES
                 || (!home.voters().contains(node)
-                    && table.rows().stream().noneMatch(row -> row.wanted().contains(node))));
+                    && table().rows().stream().noneMatch(row -> row.wanted().contains(node))));
     lost.remove(node);
   }
 
   void invite(String node) {
-    (layout == Layout.NO_TABLE ? shards : List.of(home)).forEach(shard -> shard.startReplica(node));
+    (actsAsLastRelease() ? shards : List.of(home)).forEach(shard -> shard.startReplica(node));
   }
 
-  private void join(String node) {
+  private void join(String node, BooleanSupplier isAbandoned) {
     changing = Member.nameOf(node);
     invite(node);
     boolean inheritsVote = Ids.names(home.voters()).contains(Member.nameOf(node));
     await(
         "joining " + node,
         () -> {
+          if (isAbandoned.getAsBoolean()) {
+            return true;
+          }
+          boolean isOfLastRelease = actsAsLastRelease();
           GroupGoal goal =
               GroupGoal.joining(
                   members(),
                   member(node),
-                  HomeVoters.getsVote(table, members(), member(node), inheritsVote));
+                  HomeVoters.getsVote(table(), members(), member(node), inheritsVote));
           isForced |=
-              layout != Layout.NO_TABLE
-                  && goal.replaced().stream().anyMatch(this::mayHaveLastCopies);
-          GroupStep step = stepHome(isForced ? goal.givingUpReplaced() : goal, List.of(node));
+              !isOfLastRelease
+                  && goal.replaced().stream().anyMatch(this::mayHaveLastCopiesOfOthers);
+          GroupStep step =
+              stepHome(isForced ? goal.givingUpReplaced() : goal, List.of(node), isOfLastRelease);
           isForced |=
               step instanceof GroupStep.Wait wait
                   && wait.obstacle() == GroupStep.Obstacle.LAST_COPY;
@@ -181,40 +281,52 @@ final class SimulatedMembers {
         });
   }
 
-  boolean mayHaveLastCopies(String node) {
-    return shards.stream()
+  /** Of the shards other than shard 0, whose own change is judged by {@link VoterRules}. */
+  boolean mayHaveLastCopiesOfOthers(String node) {
+    return mayHaveLastCopies(node, others());
+  }
+
+  private static boolean mayHaveLastCopies(String node, List<SimulatedShard> some) {
+    return some.stream()
         .anyMatch(shard ->
-            shard.members().contains(node)
-                && !shard.view(List.of(), List.of()).blocksOnlyOn(node).isEmpty());
+            shard.members().contains(node) && !shard.view(List.of()).blocksOnlyOn(node).isEmpty());
   }
 
   private void remove(String node) {
-    changing = layout == Layout.NO_TABLE ? Member.nameOf(node) : "";
-    table = table.withDraining(List.of(node));
     await(
         "removing " + node,
         () -> {
-          if (mayHaveLastCopies(node) && random.nextInt(20) == 0) {
+          if (!home.members().contains(node)) {
+            return true;
+          }
+          boolean isOfLastRelease = actsAsLastRelease();
+          changing = isOfLastRelease ? Member.nameOf(node) : "";
+          if (!isOfLastRelease) {
+            stored = table().withDraining(List.of(node));
+          }
+          if (mayHaveLastCopies(node, shards) && random.nextInt(20) == 0) {
             lost.remove(node); // the operator takes the refusal's advice, and starts it
           }
-          boolean isDrained =
-              layout == Layout.NO_TABLE || Survey.of(table, members(), reports()).isDrained(node);
-          if (isDrained) {
-            var _ = stepHome(GroupGoal.removing(members(), member(node), false), List.of());
+          if (isOfLastRelease
+              || others().stream().noneMatch(shard -> table().isHolder(node, shard.number))) {
+            var _ =
+                stepHome(
+                    GroupGoal.removing(members(), member(node), false), List.of(), isOfLastRelease);
           }
           return !home.members().contains(node);
         });
   }
 
-  GroupStep stepHome(GroupGoal goal, List<String> newcomers) {
+  GroupStep stepHome(GroupGoal goal, List<String> newcomers, boolean isOfLastRelease) {
     if (!home.hasLeader()) {
       return new GroupStep.Wait("no leader");
     }
-    List<GroupView> following =
-        layout == Layout.NO_TABLE
-            ? others().stream().map(shard -> shard.view(newcomers, List.of())).toList()
-            : List.of();
-    GroupStep step = goal.next(home.view(newcomers, following));
+    GroupView view = home.view(newcomers);
+    GroupStep step =
+        isOfLastRelease
+            ? LastRelease.stepOfHome(
+                goal, view, others().stream().map(shard -> shard.view(newcomers)).toList())
+            : goal.next(view);
     take(home, step, !goal.givenUp().isEmpty());
     return step;
   }
@@ -222,6 +334,9 @@ final class SimulatedMembers {
   private void take(SimulatedShard shard, GroupStep step, boolean mayLoseBlocks) {
     List<List<String>> before = blocksOnMembers();
     shard.take(step);
+    if (step instanceof GroupStep.Change) {
+      changesToUpgrade = Math.max(0, changesToUpgrade - 1);
+    }
     if (!mayLoseBlocks) {
       assertThat(blocksOnMembers())
           .as("the cluster's blocks after %s in shard %d", step, shard.number)
@@ -247,7 +362,7 @@ final class SimulatedMembers {
                                 ? shard.voters().size() == 3
                                 : shard.voters().equals(home.members())))
                 && home.voters().size() >= Math.min(HomeVoters.WANTED, home.members().size()));
-    assertThat(Survey.of(table, members(), reports()).faults()).isEmpty();
+    assertThat(Survey.of(table(), members(), reports()).faults()).isEmpty();
   }
 
   void await(String what, BooleanSupplier isDone) {
@@ -256,7 +371,7 @@ final class SimulatedMembers {
           .as(() ->
               what
                   + " never ends: "
-                  + table
+                  + table()
                   + ", down "
                   + down
                   + ", stopped "
@@ -275,7 +390,8 @@ final class SimulatedMembers {
       nanos += ROUND.toNanos();
       shards.forEach(SimulatedShard::replicate);
       eachRound.run();
-      if (layout != Layout.NO_TABLE && home.hasLeader() && random.nextBoolean()) {
+      storeFirstTableIfDue();
+      if (stored != null && home.hasLeader() && random.nextBoolean()) {
         plan();
       }
       for (SimulatedShard shard : others()) {
@@ -287,7 +403,7 @@ final class SimulatedMembers {
   }
 
   private void disturb() {
-    SimulatedShard shard = any(layout == Layout.NO_TABLE ? shards : others());
+    SimulatedShard shard = any(layout == Layout.NEVER_SPLIT ? shards : others());
     switch (random.nextInt(40)) {
       case 0, 1 -> down.add(any(List.copyOf(home.replicas.keySet())));
       case 2 -> crashLeader();
@@ -312,17 +428,18 @@ final class SimulatedMembers {
       reports.put(
           node,
           new NodeReport(
-              node, table.revision(), SimulatedCluster.ROOM, SimulatedCluster.ROOM, replicas));
+              node, table().revision(), SimulatedCluster.ROOM, SimulatedCluster.ROOM, replicas));
     }
     return reports;
   }
 
   private void plan() {
-    Survey survey = health.survey(table, members(), reports(), nanos);
-    table = Planner.next(survey);
+    Survey survey = health.survey(table(), members(), reports(), nanos);
+    stored = Planner.next(survey);
     var _ =
-        stepHome(GroupGoal.voting(members(), HomeVoters.next(survey, home.leader())), List.of());
-    for (ShardRow row : table.rows()) {
+        stepHome(
+            GroupGoal.voting(members(), HomeVoters.next(survey, home.leader())), List.of(), false);
+    for (ShardRow row : table().rows()) {
       SimulatedShard shard = shards.get(row.shard());
       Ids.only(row.wanted(), survey.reports()::containsKey).forEach(shard::startReplica);
       shard
@@ -340,15 +457,22 @@ final class SimulatedMembers {
       shard.take(new GroupStep.HandOver(Ids.only(shard.voters(), home.members()::contains)));
       return;
     }
-    if (layout == Layout.NO_TABLE) {
-      GroupView view = shard.view(home.members(), List.of());
-      take(shard, GroupGoal.following(members(), view).next(view), false);
+    if (actsAsLastRelease()) {
+      take(
+          shard,
+          LastRelease.stepOfOther(
+              members(), shard.view(Ids.only(home.members(), shard.replicas::containsKey))),
+          false);
       return;
     }
+    Placement table = table();
     ShardRow row = table.row(shard.number).orElseThrow();
-    GroupView view = shard.view(List.of(), List.of()).with(reports(), table.revision());
+    GroupView view = shard.view(List.of()).with(reports(), table.revision());
     GroupGoal goal = GroupGoal.of(row, members(), view);
-    table = table.withRow(row.withNodes(row.wanted(), goal.neededHolders(row, view)));
+    List<String> holders = goal.neededHolders(row, view);
+    if (!holders.equals(row.holders())) {
+      stored = table.withRow(row.withNodes(row.wanted(), holders));
+    }
     take(shard, goal.next(view), false);
   }
 }

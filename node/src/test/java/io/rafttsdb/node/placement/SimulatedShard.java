@@ -245,7 +245,7 @@ final class SimulatedShard {
   }
 
   /** A running member may miss the poll. */
-  GroupView view(List<String> newcomers, List<GroupView> following) {
+  GroupView view(List<String> newcomers) {
     Map<String, Copy> copies = new TreeMap<>();
     for (String node : running(Ids.both(members(), newcomers))) {
       if (node.equals(leader) || random.nextInt(20) > 0) {
@@ -255,8 +255,7 @@ final class SimulatedShard {
                 isCaughtUp(node) ? State.CAUGHT_UP : State.BEHIND, Set.copyOf(on(node).blocks)));
       }
     }
-    return new GroupView(
-        number, leader, voters(), listeners, List.copyOf(blocks), copies, following);
+    return new GroupView(number, leader, voters(), listeners, List.copyOf(blocks), copies);
   }
 
   ReplicaReport report(String node) {

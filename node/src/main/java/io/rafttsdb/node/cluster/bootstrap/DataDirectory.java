@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 /** A node's data directory with its {@code identity} file, locked by this process while open. */
 public final class DataDirectory implements IdentityStore, AutoCloseable {
 
-  /** Lists the shards that have run here; it exists once the cluster has scaled out. */
+  /** Lists the shards that have run here. */
   public static final String REPLICAS_FILE = "replicas";
 
   public static final String BACKUPS = "backups";

@@ -28,7 +28,6 @@ import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.raft.StartupCheck;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.FailureText;
@@ -342,11 +341,6 @@ public final class SelfHealing implements MetricSource {
   }
 
   private @Nullable Plea pleaOf(ShardMap shards) throws IOException {
-    List<Integer> missing =
-        shards.routes().shards().stream().filter(shard -> isMissing(shards, shard)).toList();
-    if (!missing.isEmpty()) {
-      return pleaFor(Damage.WHOLE_NODE, "the directories of shards " + missing + " are missing");
-    }
     List<Integer> stuck = inTheWay(shards);
     // Files that were set aside earlier go first, which may be enough.
     return stuck.isEmpty() || aside.exists()
@@ -354,15 +348,6 @@ public final class SelfHealing implements MetricSource {
         : pleaFor(
             stuck,
             "it was so far behind that the present data did not fit on its disk beside the old");
-  }
-
-  /** With a placement table, a missing shard is copied without any order. */
-  private boolean isMissing(ShardMap shards, int shard) {
-    return shards.replica(shard).isEmpty()
-        && shards.home().hasCaughtUp()
-        && !table.current().hasStoredPlacement()
-        && shards.members().isVoter(shards.self())
-        && StartupCheck.isBlank(DataDirectory.shard(config.storagePath(), shard));
   }
 
   private void deleteIfOrdered() {

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Polls the other voters of this node's shards every second, and passes their answers to the {@link
- * ResourceJudge}. With a placement table, shard 0's leader polls all members, and tells the others
+ * ResourceJudge}. Shard 0's leader also polls the listeners that hold shards, and tells the others
  * who is up and who leads.
  */
 public final class PeerMonitor implements MetricSource, AutoCloseable {
@@ -126,9 +126,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
         .forEach((member, state) -> answers.put(member.name(), state));
     health.update(others.stream().map(Member::name).collect(Collectors.toSet()), answers.keySet());
     peerStates = states(others, answers);
-    if (shards.hasStoredPlacement()) {
-      noteViews(shards, others, answers);
-    }
+    noteViews(shards, others, answers);
     for (ShardReplica shard : shards.localReplicas()) {
       ReplicaStatus status = shard.status();
       Member leader = status.leader();
@@ -137,16 +135,13 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     judge.judge(shards, new ResourceJudge.Poll(ownDisk, voters, others, answers, heardLeaders));
   }
 
-  /** Without a placement table, shard 0 stands for all shards. */
   private static Map<Integer, List<Member>> votersByShard(ShardMap shards) {
     Map<Integer, List<Member>> voters = new TreeMap<>();
     voters.put(Placement.HOME_SHARD, shards.members().voters());
-    if (shards.hasStoredPlacement()) {
-      for (ShardReplica replica : shards.localReplicas()) {
-        Membership group = replica.membership().present();
-        if (group.contains(shards.self().id()) && !group.voters().isEmpty()) {
-          voters.put(replica.shard(), group.voters());
-        }
+    for (ShardReplica replica : shards.localReplicas()) {
+      Membership group = replica.membership().present();
+      if (group.contains(shards.self().id()) && !group.voters().isEmpty()) {
+        voters.put(replica.shard(), group.voters());
       }
     }
     return voters;
@@ -154,7 +149,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
 
   private static List<Member> polled(ShardMap shards, Map<Integer, List<Member>> voters) {
     Stream<Member> members =
-        shards.hasStoredPlacement() && shards.home().isLeader()
+        shards.home().isLeader() && !shards.placement().isOnAllNodes()
             ? shards.members().all().stream()
             : voters.values().stream().flatMap(List::stream);
     return members.distinct().filter(each -> !each.name().equals(shards.self().name())).toList();
@@ -207,10 +202,10 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
         shards, member -> ids.test(member.id()) && states.get(member) != PeerState.SILENT);
   }
 
-  /** For this node's brief status; empty without a placement table. Any thread. */
+  /** For this node's brief status; empty while Raft is not running. Any thread. */
   Optional<ShardSummary> shardView() {
     ShardMap shards = table.current();
-    if (!shards.hasStoredPlacement()) {
+    if (shards.isEmpty()) {
       return Optional.empty();
     }
     Map<Integer, Long> heads = new TreeMap<>();
@@ -250,8 +245,8 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   }
 
   /**
-   * Names of the other voters that have answered recently, and with a placement table of the
-   * listeners too. Any thread.
+   * Names of the other voters that have answered recently, and of the listeners that hold shards.
+   * Any thread.
    */
   public Set<String> answering() {
     Set<String> names = new HashSet<>(heardUp);

@@ -77,10 +77,10 @@ final class ResourceJudge {
     Map<String, NodeState> answers = poll.answers;
     List<ShardReplica> led =
         shards.localReplicas().stream().filter(ShardReplica::isLeader).toList();
-    if (shards.hasStoredPlacement()) {
-      head.update(LongStream.empty(), headsOfVoters(shards, led, answers));
-    } else {
+    if (shards.placement().isOnAllNodes()) {
       head.update(answers.values().stream().mapToLong(NodeState::headLimitBytes), List.of());
+    } else {
+      head.update(LongStream.empty(), headsOfVoters(shards, led, answers));
     }
     Set<String> rightClocks = comparison.judge(timekeepers(shards), self, answers);
     if (led.isEmpty()) {
@@ -108,7 +108,7 @@ final class ResourceJudge {
    */
   private static List<Member> timekeepers(ShardMap shards) {
     Membership members = shards.members();
-    return shards.hasStoredPlacement() && !members.isVoter(shards.self())
+    return !shards.placement().isOnAllNodes() && !members.isVoter(shards.self())
         ? Stream.concat(members.voters().stream(), Stream.of(shards.self())).toList()
         : members.voters();
   }

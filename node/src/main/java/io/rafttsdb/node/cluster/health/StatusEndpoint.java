@@ -112,7 +112,7 @@ public record StatusEndpoint(
             shards(shards),
             replica == null ? members(identity) : members(replica),
             beginningMs(shards),
-            shards.hasStoredPlacement() ? true : null,
+            shards.hasScaledOut() ? true : null,
             security == null ? null : security.report(),
             heldBackBy(shards)));
   }

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -65,23 +65,6 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
 
   /** Asks the group and the newcomers. The blocks are those of the replica that is furthest. */
   GroupView view(int shard, Membership group, List<Member> newcomers) throws InterruptedException {
-    List<Integer> followers =
-        shard == Placement.HOME_SHARD && !shards.hasStoredPlacement()
-            ? IntStream.range(1, shards.shardCount()).boxed().toList()
-            : List.of();
-    List<GroupView> following =
-        List.copyOf(
-            PeerClient.askAll(
-                    followers,
-                    other ->
-                        view(
-                            other,
-                            shards
-                                .replica(other)
-                                .map(each -> each.membership().present())
-                                .orElse(group),
-                            newcomers))
-                .values());
     long commitIndex = shards.replica(shard).map(each -> each.status().commitIndex()).orElse(0L);
     List<Member> asked =
         Stream.concat(
@@ -111,8 +94,7 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
         Ids.of(group.voters()),
         Ids.of(group.listeners()),
         blocks,
-        copies,
-        following);
+        copies);
   }
 
   /**
@@ -154,8 +136,20 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
 
   /** Names the blocks of all shards that only this member may have; empty if there are none. */
   Optional<String> blocksOnlyOn(String member) throws InterruptedException {
+    return blocksOnlyOn(member, _ -> true);
+  }
+
+  /** The same without shard 0, for a change that {@link VoterRules} will judge there anyway. */
+  Optional<String> blocksOfOtherShardsOnlyOn(String member) throws InterruptedException {
+    return blocksOnlyOn(member, row -> row.shard() != Placement.HOME_SHARD);
+  }
+
+  private Optional<String> blocksOnlyOn(String member, Predicate<ShardRow> isAsked)
+      throws InterruptedException {
     List<ShardRow> held =
-        shards.placement().rows().stream().filter(row -> row.holders().contains(member)).toList();
+        shards.placement().rows().stream()
+            .filter(row -> isAsked.test(row) && row.holders().contains(member))
+            .toList();
     return PeerClient.askAll(held, row -> blocksOnlyOn(member, row)).values().stream()
         .flatMap(Optional::stream)
         .reduce((first, next) -> first + ", and " + next);

@@ -14,7 +14,6 @@ import io.rafttsdb.node.placement.GroupGoal;
 import io.rafttsdb.node.placement.GroupStep;
 import io.rafttsdb.node.placement.GroupView;
 import io.rafttsdb.node.placement.HomeVoters;
-import io.rafttsdb.node.placement.MembershipLag;
 import io.rafttsdb.node.placement.Replacement;
 import io.rafttsdb.node.placement.VoterRules;
 import io.rafttsdb.node.schedule.Pause;
@@ -49,8 +48,8 @@ import org.jspecify.annotations.Nullable;
  * resumes when the same request is sent to the new leader. A replacement is recorded, so that the
  * leader also resumes it by itself.
  *
- * <p>With a stored placement table the job covers only shard 0, where the node may remain a
- * listener; {@link ReplicaMoves} waits for the other shards.
+ * <p>The job covers only shard 0, where the node may remain a listener if shards have a fixed
+ * number of copies. {@link ReplicaMoves} waits for the other shards.
  */
 final class JoinJob {
 
@@ -234,10 +233,7 @@ final class JoinJob {
     }
     recorded = replacements.unfinished(node.name());
     reach(node, now.named(node.name()).stream().anyMatch(now::isVoter));
-    awaitFollowed();
-    if (!isPlaced()) {
-      replacements.end(recorded);
-    }
+
     String role = shards.members().isVoter(node) ? " is a voter" : " is a member";
     return new ChangeResult.Done(node.name() + role + (now.isVoter(node) ? "" : " now") + losses);
   }
@@ -279,7 +275,7 @@ final class JoinJob {
     }
   }
 
-  /** Returns whether the node has its role and all data. */
+  /** Takes one step. Returns whether the node has its role, and all data of shard 0. */
   private boolean advance(Member node, boolean inheritsVote)
       throws NotLeader, StoreUnavailable, Unavailable, Ended, InterruptedException {
     awaitNoSplit();
@@ -323,15 +319,20 @@ final class JoinJob {
     return false;
   }
 
-  /** The shards of a placement table give a node up once it has left shard 0. */
+  /**
+   * The other shards give a node up once it has left shard 0, so this is the last moment to refuse
+   * for the sake of their blocks.
+   */
   private void checkLastCopies(List<String> replaced, boolean givesUp)
       throws Ended, InterruptedException {
-    if (replaced.isEmpty() || !(givesUp || isPlaced())) {
+    if (replaced.isEmpty()) {
       return;
     }
     StringBuilder found = new StringBuilder();
     for (String lost : replaced) {
-      Optional<String> blocks = GroupPoll.by(replica, present(), peers).blocksOnlyOn(lost);
+      GroupPoll poll = GroupPoll.by(replica, present(), peers);
+      Optional<String> blocks =
+          givesUp ? poll.blocksOnlyOn(lost) : poll.blocksOfOtherShardsOnlyOn(lost);
       if (blocks.isPresent() && !givesUp) {
         requireLeading();
         throw new Ended(new ChangeResult.Refused(VoterRules.lastCopyAdvice(lost, blocks.get())));
@@ -342,8 +343,8 @@ final class JoinJob {
   }
 
   /**
-   * A member that runs is no lost one, and its name may have been typed by mistake. With a fixed
-   * number of copies, a listener of shard 0 votes in other shards.
+   * Refuses to replace a member that still runs, since its name may have been typed by mistake.
+   * With a fixed number of copies, a listener of shard 0 votes in other shards.
    */
   private void requirePredecessorStopped(Member node)
       throws Ended, StoreUnavailable, InterruptedException {
@@ -357,7 +358,7 @@ final class JoinJob {
               .state(cluster.clusterId(), voter, replica.shard())
               .filter(NodeState::runs)
               .isPresent()) {
-        // Or the leader would go on at the member's next restart.
+        // Otherwise the leader would resume the replacement when that member next restarts.
         replacements.end(
             replacements.unfinished(node.name()).filter(begun -> begun.node().equals(goal.node())));
         throw new Ended(
@@ -376,14 +377,10 @@ final class JoinJob {
     }
   }
 
+  /** The map of the job's start stands in while shard 0 restarts on this node. */
   private ShardMap present() {
     ShardMap now = table.current();
-    return now.hasStoredPlacement() ? now : shards;
-  }
-
-  /** A scale-out may store the first table while the job runs. */
-  private boolean isPlaced() {
-    return present().hasStoredPlacement();
+    return now.isEmpty() ? shards : now;
   }
 
   private void awaitNoSplit() throws Ended, InterruptedException {
@@ -414,24 +411,6 @@ final class JoinJob {
       }
     } catch (IOException e) {
       // the caller limits the silence
-    }
-  }
-
-  private void awaitFollowed() throws Ended, InterruptedException {
-    progress();
-    while (true) {
-      Optional<Integer> lagging = MembershipLag.lagging(shards);
-      if (lagging.isEmpty() || isPlaced()) {
-        return;
-      }
-      String shard = "shard " + lagging.get();
-      step = shard + " is applying the membership change";
-      requireLeading();
-      pause(
-          STALL_LIMIT,
-          " is a voter in the first shard, and "
-              + shard
-              + " has not applied the membership change yet");
     }
   }
 

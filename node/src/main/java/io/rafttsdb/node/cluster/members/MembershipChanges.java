@@ -11,10 +11,10 @@ import io.rafttsdb.node.placement.GroupGoal;
 import io.rafttsdb.node.placement.GroupStep;
 import io.rafttsdb.node.placement.GroupView;
 import io.rafttsdb.node.placement.HomeVoters;
-import io.rafttsdb.node.placement.MembershipLag;
 import io.rafttsdb.node.placement.Replacement;
 import io.rafttsdb.node.placement.VoterRules;
 import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
@@ -77,7 +77,7 @@ final class MembershipChanges implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MembershipChanges.class);
 
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(20);
-  private static final Duration FOLLOW_PAUSE = Duration.ofMillis(100);
+
   private static final Duration POLL_PAUSE = Duration.ofMillis(500);
 
   /** Between the leader's own attempts at a replacement, operators can make other changes. */
@@ -124,7 +124,7 @@ final class MembershipChanges implements AutoCloseable {
     Deadline deadline = Deadline.after(wait);
     Running mine;
     synchronized (this) {
-      // The leader's own attempt has no force, and may be about to end with a refusal for that.
+      // A replacement that the leader has resumed is never forced, so it yields to a forced one.
       giveWay(own ->
           own.equals(goal)
               ? forced
@@ -148,9 +148,7 @@ final class MembershipChanges implements AutoCloseable {
     try {
       ChangeResult result = mine.result.get(wait.toMillis(), TimeUnit.MILLISECONDS);
       Member node = mine.job.newcomer();
-      return result instanceof ChangeResult.Done
-              && node != null
-              && table.current().hasStoredPlacement()
+      return result instanceof ChangeResult.Done && node != null
           ? fill(mine.job, node, result.text(), deadline)
           : result;
     } catch (StoreUnavailable e) {
@@ -200,7 +198,7 @@ final class MembershipChanges implements AutoCloseable {
     JoinGoal goal = new JoinGoal(JoinGoal.Kind.REPLACE, node);
     isStalled = report.shortOfRoom() && !report.hasOldFiles();
     if (member == null) {
-      // Not an earlier incarnation, on an old copy of the disk.
+      // An earlier incarnation, started on an old copy of the disk, must not be taken in.
       if (report.state() != HealingReport.State.VOTING
           && !report.incarnation().equals(begun.get().former())) {
         startIfIdle(new JoinJob(goal, cluster, shards, replacements, peers));
@@ -209,7 +207,6 @@ final class MembershipChanges implements AutoCloseable {
         || shards.placement().draining().contains(member.id())) {
       replacements.end(begun); // the lost member is back, or the node is to get no copies
     } else if (named.size() > 1
-        || !shards.hasStoredPlacement()
         || (!now.isVoter(member) && HomeVoters.getsVote(shards.placement(), now, member, false))) {
       startIfIdle(new JoinJob(goal, cluster, shards, replacements, peers));
     } else {
@@ -221,7 +218,9 @@ final class MembershipChanges implements AutoCloseable {
     }
   }
 
-  /** Looks at the record again, since a removal may just have ended it. */
+  /**
+   * Starts a resumed replacement, unless a removal has ended it since the caller read its record.
+   */
   private synchronized void startIfIdle(JoinJob job) {
     MemberAddress node = job.goal().node();
     if (underway().isPresent() || removals.get() > 0) {
@@ -427,13 +426,8 @@ final class MembershipChanges implements AutoCloseable {
     ShardReplica replica = shards.home();
     Membership now = replica.membership().present();
     List<Member> named = now.named(name);
-    boolean isPlaced = shards.hasStoredPlacement();
-    boolean isFollowing =
-        isPlaced
-            ? ReplicaMoves.heldByFormer(name, shards).isPresent()
-            : !MembershipLag.areSettled(shards);
-    if (named.isEmpty() && isFollowing) { // a retry
-      return awaitShards(name, forced, shards, deadline(), name + " is no longer a member");
+    if (named.isEmpty() && ReplicaMoves.heldByFormer(name, shards).isPresent()) { // a retry
+      return moves.awaitDropped(name, forced, name + " is no longer a member", deadline());
     }
     if (named.isEmpty()) {
       return new ChangeResult.NoMember("the cluster has no member " + name);
@@ -443,7 +437,7 @@ final class MembershipChanges implements AutoCloseable {
       return isBeingReplaced(name);
     }
     Deadline deadline = deadline();
-    if (isPlaced) {
+    if (hasOtherShards(shards.placement())) {
       ChangeResult vacated = vacate(leaving, forced, shards, deadline);
       if (!(vacated instanceof ChangeResult.Done)) {
         return vacated;
@@ -451,8 +445,14 @@ final class MembershipChanges implements AutoCloseable {
     }
     ChangeResult dropped = drop(leaving, forced, shards, _ -> Optional.empty());
     return dropped instanceof ChangeResult.Done(String losses)
-        ? awaitShards(name, forced, shards, deadline, name + " is no longer a member" + losses)
+        ? moves.awaitDropped(name, forced, name + " is no longer a member" + losses, deadline)
         : dropped;
+  }
+
+  /** Whether there is a shard besides shard 0 to drain, or a scale-out is about to make one. */
+  private static boolean hasOtherShards(Placement table) {
+    return table.goal().isPending()
+        || table.rows().stream().anyMatch(row -> row.shard() != Placement.HOME_SHARD);
   }
 
   private static Optional<Refusal> promotedRefusal(Membership now, Member newcomer) {
@@ -538,31 +538,11 @@ final class MembershipChanges implements AutoCloseable {
         return dropped;
       }
     }
-    return awaitShards(name, forced, shards, deadline, name + " is no longer being added");
+    return moves.awaitDropped(name, forced, name + " is no longer being added", deadline);
   }
 
   private static Deadline deadline() {
     return Deadline.after(CHANGE_LIMIT);
-  }
-
-  /** Waits until the other shards have followed the removal of this name. */
-  private ChangeResult awaitShards(
-      String name, boolean forced, ShardMap shards, Deadline deadline, String done)
-      throws InterruptedException {
-    if (table.current().hasStoredPlacement()) {
-      return moves.awaitDropped(name, forced, done, deadline);
-    }
-    while (true) {
-      Optional<Integer> lagging = MembershipLag.lagging(shards);
-      if (lagging.isEmpty()) {
-        return new ChangeResult.Done(done);
-      }
-      if (deadline.isOver()) {
-        return new ChangeResult.Underway(
-            done + "; shard " + lagging.get() + " is still applying the membership change");
-      }
-      Pause.of(FOLLOW_PAUSE);
-    }
   }
 
   /**

@@ -5,6 +5,7 @@ import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
@@ -100,10 +101,14 @@ public record MembershipWatch(PeerClient peers, Identity.Joined identity, ShardT
     return false;
   }
 
-  /** Then no shard needs this node's vote, however long the moves of other nodes take. */
+  /**
+   * Whether this node has no series left. Then it may stop without waiting for the moves of other
+   * nodes, which also keep the list of members unsettled.
+   */
   private boolean isDrained() {
     ShardMap shards = table.current();
-    return shards.hasStoredPlacement()
+    return !shards.isEmpty()
+        && shards.placement().row(Placement.HOME_SHARD).isEmpty()
         && shards.placement().rows().stream()
             .noneMatch(row -> row.holders().contains(identity.memberId()));
   }

@@ -29,8 +29,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
 /**
- * The part of a membership change that concerns the stored placement table: filling a node after it
- * has joined shard 0, and draining it before it leaves. The planner and the shards' leaders do the
+ * The part of a membership change that concerns the placement table: filling a node after it has
+ * joined shard 0, and draining it before it leaves. The planner and the shards' leaders do the
  * work, so a long copy holds up no other change of members. For shard 0's leader; thread-safe.
  */
 record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
@@ -57,7 +57,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
 
   /** A split needs the members that it was planned with. It ends by itself, even if one is dead. */
   static Optional<String> splitIn(ShardMap shards) {
-    return Optional.ofNullable(shards.hasStoredPlacement() ? shards.placement().split() : null)
+    return Optional.ofNullable(shards.placement().split())
         .map(split -> "waiting for the split of shard " + split.parent().shard() + " to end");
   }
 
@@ -338,9 +338,14 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
    */
   ChangeResult awaitDropped(String name, boolean forced, String done, Deadline deadline)
       throws InterruptedException {
+    ShardMap applied = store.table().current();
+    // No barrier is needed for this answer, since a former member never becomes a holder again.
+    if (!applied.isEmpty() && heldByFormer(name, applied).isEmpty()) {
+      return new ChangeResult.Done(done);
+    }
     ChangeResult result = waitFor(done, done, deadline, shards -> heldByFormer(name, shards));
     ShardMap shards = store.table().current();
-    if (forced && result instanceof ChangeResult.Underway && shards.hasStoredPlacement()) {
+    if (forced && result instanceof ChangeResult.Underway && !shards.isEmpty()) {
       Survey survey = survey(shards);
       List<Integer> held = shardsOf(id -> isFormer(id, name, shards), shards);
       if (!held.isEmpty()

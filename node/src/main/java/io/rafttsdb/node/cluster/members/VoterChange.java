@@ -48,8 +48,6 @@ public final class VoterChange {
   /** By id. The group may still have nodes that have left the cluster. */
   private final Map<String, Member> known = new HashMap<>();
 
-  private List<ShardReplica> local = List.of();
-
   public VoterChange(ShardReplica replica, PeerClient peers) {
     this.replica = replica;
     this.peers = peers;
@@ -82,7 +80,7 @@ public final class VoterChange {
     Stream.of(shards.members().all(), newcomers, group.all())
         .flatMap(List::stream)
         .forEach(member -> known.put(member.id(), member));
-    local = shards.localReplicas();
+
     return GroupPoll.by(replica, shards, peers).view(replica.shard(), group, newcomers);
   }
 
@@ -127,12 +125,9 @@ public final class VoterChange {
     return take(goal, look(shards, List.of()), _ -> false);
   }
 
+  /** Whether the shard has a block that the view does not know of, and so says nothing about. */
   boolean hasNewBlocks(GroupView view) {
-    return local.stream()
-            .anyMatch(each ->
-                each.shard() == view.shard()
-                    && !Set.copyOf(view.blocks()).containsAll(HeldBlocks.builtIn(each)))
-        || view.following().stream().anyMatch(this::hasNewBlocks);
+    return !Set.copyOf(view.blocks()).containsAll(HeldBlocks.builtIn(replica));
   }
 
   private List<Member> members(List<String> ids) {

@@ -27,7 +27,7 @@ public record NodeState(
     return !role.equals("none");
   }
 
-  /** A node without a placement table runs all shards or none. */
+  /** A node of release 0.4.0 that has no placement table names no shards, and runs all or none. */
   public boolean runs(int shard) {
     return runs() && (shards.equals(ShardSummary.NONE) || shards.headBytes().containsKey(shard));
   }

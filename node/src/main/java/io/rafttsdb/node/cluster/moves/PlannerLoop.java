@@ -29,10 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Runs the {@link Planner} and {@link HomeVoters} while this node leads shard 0. Without a stored
- * table it only counts the copies.
- */
+/** Runs the {@link Planner} and {@link HomeVoters} while this node leads shard 0. */
 public final class PlannerLoop implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PlannerLoop.class);
   private static final Duration PERIOD = Duration.ofMillis(500);
@@ -77,15 +74,10 @@ public final class PlannerLoop implements AutoCloseable {
   private Duration round() throws InterruptedException {
     try {
       ShardMap shards = store.table().current();
-      if (!shards.hasStoredPlacement() || !shards.home().isReadyLeader()) {
+      if (shards.isEmpty() || !shards.home().isReadyLeader()) {
         seen = null;
         health.clear();
-        if (!shards.isEmpty() && shards.home().isReadyLeader()) {
-          observer.accept(monitor.survey(shards, _ -> true));
-        }
-        return shards.isEmpty() || shards.hasStoredPlacement() ? PERIOD : REST_PERIOD;
-      }
-      if (isDue(shards)) {
+      } else if (isDue(shards)) {
         plan();
       }
     } catch (StoreUnavailable e) {

@@ -2,6 +2,7 @@ package io.rafttsdb.node.cluster.moves;
 
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.health.PeerMonitor;
+import io.rafttsdb.node.cluster.leaders.LeadershipTransfer;
 import io.rafttsdb.node.cluster.members.VoterChange;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.placement.GroupGoal;
@@ -19,6 +20,8 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.raft.schedule.LoopFailures;
+import io.rafttsdb.raft.schedule.Rounds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,12 +33,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the groups that this node leads match their rows of the stored placement table, one {@link
- * GroupStep} per shard and round. At rest it sends no request. Not thread-safe.
+ * Makes the groups that this node leads match their rows of the placement table, one {@link
+ * GroupStep} per shard and round, on its own thread. No other class changes the members of a shard
+ * other than shard 0. It keeps no progress, so after an election the new leader simply continues.
+ * At rest it sends no request.
  */
-final class RowReconciler {
+public final class RowReconciler implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RowReconciler.class);
+  private static final Duration PERIOD = Duration.ofMillis(500);
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(2);
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(2);
+  private static final Duration HAND_OVER_LIMIT = Duration.ofSeconds(4);
 
   /** After a slow step, the other shards wait for new reports. */
   private static final Duration REPORTS_MAX_AGE = Duration.ofSeconds(2);
@@ -43,6 +51,9 @@ final class RowReconciler {
   private final ClusterStore store;
   private final PeerClient peers;
   private final PeerMonitor monitor;
+  private final Rounds thread = new Rounds("shard-members", this::round);
+
+  // owned by the thread
   private final Map<Integer, Seen> seen = new HashMap<>();
   private final WaitLog waits = new WaitLog();
 
@@ -52,13 +63,58 @@ final class RowReconciler {
   /** The first table in which this leader saw a row as it is now. */
   private record Seen(ShardRow row, long term, long revision) {}
 
-  RowReconciler(ClusterStore store, PeerClient peers, PeerMonitor monitor) {
+  public RowReconciler(ClusterStore store, PeerClient peers, PeerMonitor monitor) {
     this.store = store;
     this.peers = peers;
     this.monitor = monitor;
   }
 
-  void round(ShardMap applied, List<ShardReplica> led) throws InterruptedException {
+  public void start(LoopFailures failures) {
+    thread.start(failures);
+  }
+
+  private Duration round() throws InterruptedException {
+    ShardMap shards = store.table().current();
+    List<ShardReplica> led =
+        shards.localReplicas().stream()
+            .filter(replica -> replica.shard() != Placement.HOME_SHARD && replica.isReadyLeader())
+            .toList();
+    if (led.isEmpty()) {
+      return PERIOD;
+    }
+    if (isRemoved(shards.home())) {
+      for (ShardReplica shard : led) {
+        LeadershipTransfer transfer = new LeadershipTransfer(shard, peers);
+        transfer.tryHandOver(transfer.others(null), HAND_OVER_LIMIT);
+      }
+    } else {
+      reconcile(shards, led);
+    }
+    return PERIOD;
+  }
+
+  /**
+   * A node that has left shard 0 can't read the table, so it must hand over the shards that it
+   * leads. It is not told of its removal, and asks the voters.
+   */
+  private boolean isRemoved(ShardReplica home) throws InterruptedException {
+    if (!home.isDismissed() && home.membership().leaderSilenceMs() < SILENCE_MAX.toMillis()) {
+      return false;
+    }
+    Membership own = home.membership().present();
+    for (Member member : own.voters()) {
+      if (!member.id().equals(home.self().id())
+          && peers
+              .members(home.clusterId(), member.httpAddress())
+              .filter(report -> report.leavesOut(home.self().id(), home.clusterId(), own.index()))
+              .isPresent()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void reconcile(ShardMap applied, List<ShardReplica> led) throws InterruptedException {
     List<VoterChange> due = new ArrayList<>();
     led.stream()
         .filter(replica -> isDue(applied.placement(), replica))
@@ -108,8 +164,10 @@ final class RowReconciler {
   private void advance(ShardMap shards, VoterChange led, Map<String, NodeReport> reports)
       throws StoreUnavailable, InterruptedException {
     int shard = led.replica().shard();
+    Membership members = shards.members();
     ShardRow row = movableRow(shards.placement(), shard).orElse(null);
-    if (row == null) {
+    // The blocks of a node that has left shard 0 are given up, so its removal must be final.
+    if (row == null || !shards.areCommitted(members) || !members.equals(shards.members())) {
       return;
     }
     Seen first = seen.get(shard);
@@ -118,7 +176,7 @@ final class RowReconciler {
       seen.put(shard, first);
     }
     GroupView view = led.look(shards, List.of()).with(reports, first.revision);
-    GroupGoal goal = GroupGoal.of(row, shards.members(), view);
+    GroupGoal goal = GroupGoal.of(row, members, view);
     List<String> holders = goal.neededHolders(row, view);
     try {
       if (holders.equals(row.holders())) {
@@ -133,7 +191,7 @@ final class RowReconciler {
 
   private boolean isWanted(Member member, int shard) {
     ShardMap shards = store.table().current();
-    return !shards.hasStoredPlacement() // while shard 0 restarts
+    return shards.isEmpty() // while shard 0 restarts
         || shards
             .placement()
             .row(shard)
@@ -154,5 +212,10 @@ final class RowReconciler {
         && store.update(table.withRow(row.withNodes(row.wanted(), holders)))) {
       log.info("shard {} is now held only by {}", row.shard(), holders);
     }
+  }
+
+  @Override
+  public void close() {
+    thread.close();
   }
 }

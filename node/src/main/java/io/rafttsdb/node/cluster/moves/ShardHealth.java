@@ -108,10 +108,8 @@ final class ShardHealth {
       return State.DOWN;
     }
     boolean votes = voters().contains(node);
-    if (!votes
-        && !row.wanted().contains(node)
-        && survey.table().isStored()
-        && row.shard() != Placement.HOME_SHARD) {
+    if (!votes && !row.wanted().contains(node) && row.shard() != Placement.HOME_SHARD) {
+
       return State.REMOVED;
     }
     ReplicaReport replica = survey.replica(node, row.shard()).orElse(null);

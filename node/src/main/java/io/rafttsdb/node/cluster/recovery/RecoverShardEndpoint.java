@@ -47,7 +47,7 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
     int shard = Integer.parseInt(number);
     try {
       ShardMap shards = store.table().confirmed(BARRIER_LIMIT);
-      if (shard == Placement.HOME_SHARD || !shards.hasStoredPlacement()) {
+      if (shard == Placement.HOME_SHARD || !shards.hasScaledOut()) {
         return HttpReply.text(
             409,
             "shard 0, and a cluster that has never scaled out, are recovered with raft-tsdb recover");

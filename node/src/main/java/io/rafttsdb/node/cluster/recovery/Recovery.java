@@ -29,11 +29,9 @@ import io.rafttsdb.raft.log.DirectoryRefused.LossNotAccepted;
 import io.rafttsdb.raft.offline.ReplicaRecovery;
 import io.rafttsdb.raft.offline.ReplicaRepair.StoppedNode;
 import io.rafttsdb.storage.ShardReader;
-import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Seal;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,8 +92,9 @@ public final class Recovery {
                 + " does not exist; check the path of the old data directory");
       }
     }
+    // A scale-out may have left a node with shard 0 alone, which only the table in it shows.
     if (old.isShapeKnown()) {
-      requireShards(config, old.shards(), hasScaledOut);
+      requireShards(config, old.shards(), hasScaledOut || old.shards() == 1);
     }
     List<DirectoryLock> locks = new ArrayList<>();
     try {
@@ -215,7 +214,8 @@ public final class Recovery {
             old.isShapeKnown()
                 ? old.shards()
                 : initialShards(replicas, found.keySet(), old, config);
-        requireShards(config, initialShards, hasScaledOut);
+        Placement table = tableIn(replicas.read(Placement.HOME_SHARD), initialShards);
+        requireShards(config, initialShards, hasScaledOut || table.hasScaledOut());
         reports =
             replicas.finish(choose(replicas, found.keySet(), initialShards, node), acceptLoss);
       }
@@ -230,12 +230,17 @@ public final class Recovery {
     }
   }
 
-  /** Has the shards kept, and returns the new placement table; null if none is needed. */
+  /**
+   * Has the shards kept, and returns the new placement table. It is null if the old log has none to
+   * replace, and the shards are those of the bootstrap.
+   */
   private static @Nullable String choose(
       ReplicaRecovery replicas, Set<Integer> found, int initialShards, ReplicaRecovery.NewNode node)
       throws IOException, DirectoryRefused {
-    Placement table = tableIn(replicas.read(Placement.HOME_SHARD), initialShards);
-    if (table.isStored() || !found.equals(Set.copyOf(SeriesRoutes.of(table).shards()))) {
+    ShardReader home = replicas.read(Placement.HOME_SHARD);
+    Placement table = tableIn(home, initialShards);
+    if (salvagedTable(home).isPresent()
+        || !found.equals(Set.copyOf(SeriesRoutes.of(table).shards()))) {
       return PlacementFormat.write(
           new SplitRecovery(replicas, found, initialShards, table)
               .run(node.clusterId(), node.self()));
@@ -246,13 +251,15 @@ public final class Recovery {
     return null;
   }
 
-  /** The stored table, or else the shards of the bootstrap, without cluster and holders. */
+  /** Empty if the table was lost with a damaged log, or the directory is of an earlier release. */
+  private static Optional<Placement> salvagedTable(ShardReader home) {
+    return PlacementFormat.findIn(home).map(PlacementFormat::read);
+  }
+
+  /** The salvaged table, or else the shards of the bootstrap, without cluster and holders. */
   private static Placement tableIn(ShardReader home, int initialShards) {
     Membership nobody = new Membership(Membership.NO_ENTRY, true, List.of(), List.of());
-    return home.keyValues(KeyValue.PLACEMENT_KEY).stream()
-        .filter(each -> each.key().equals(KeyValue.PLACEMENT_KEY))
-        .findFirst()
-        .map(PlacementFormat::read)
+    return salvagedTable(home)
         .orElseGet(() -> Placement.initial(new UUID(0, 0), initialShards, nobody));
   }
 
@@ -263,7 +270,7 @@ public final class Recovery {
   private static int initialShards(
       ReplicaRecovery replicas, Set<Integer> found, OldMember old, NodeConfig config)
       throws IOException, DirectoryRefused {
-    Placement table = tableIn(replicas.read(Placement.HOME_SHARD), 1);
+    Optional<Placement> table = salvagedTable(replicas.read(Placement.HOME_SHARD));
     int last = 0;
     for (int shard : found) {
       ShardReader state = replicas.read(shard);
@@ -278,14 +285,14 @@ public final class Recovery {
             state
                 .seal()
                 .map(Seal::piece)
-                .or(() -> table.row(shard).filter(_ -> table.isStored()).map(ShardRow::piece));
+                .or(() -> table.flatMap(its -> its.row(shard)).map(ShardRow::piece));
         if (piece.isPresent()) {
           return piece.get().count();
         }
         last = shard;
       }
     }
-    return table.isStored() ? last + 1 : Math.max(last + 1, old.shards());
+    return table.isPresent() ? last + 1 : Math.max(last + 1, old.shards());
   }
 
   private static SortedMap<Integer, Path> shardsOf(Path directory) {
@@ -354,8 +361,9 @@ public final class Recovery {
   /** {@code shards} is the number at the bootstrap; a guess unless {@code isShapeKnown}. */
   private record OldMember(UUID clusterId, int shards, long blockRangeMs, boolean isShapeKnown) {
 
+    /** Whether the node may have had other shards than exactly those of the bootstrap. */
     boolean hasScaledOut(Path directory) {
-      return Files.exists(directory.resolve(DataDirectory.REPLICAS_FILE))
+      return ReplicaDirectories.mayHaveRunOtherThan(directory, shards)
           || DataDirectory.shardNumbers(directory).stream().anyMatch(shard -> shard >= shards);
     }
 

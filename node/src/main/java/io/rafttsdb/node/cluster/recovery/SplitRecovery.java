@@ -28,9 +28,9 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Chooses the shards of a recovered cluster that has scaled out, so that each series is in exactly
- * one. The old placement table is not enough: shard 0's log may end before or after those of the
- * other directories.
+ * Chooses the shards of a recovered cluster, so that each series is in exactly one. The old
+ * placement table is not enough: shard 0's log may end before or after those of the other
+ * directories.
  *
  * <p>A child that the table lists, or that has run, is newer than its parent, and has a higher
  * number. So such shards are taken from the highest number down. A parent supplies whatever its
@@ -152,7 +152,7 @@ final class SplitRecovery {
   private void noteIfLeftOver(int shard) throws IOException, DirectoryRefused {
     ShardRow row = old.row(shard).orElse(null);
     ShardSplit split = old.split();
-    if (!old.isStored() || row == null || (split != null && split.involves(shard))) {
+    if (row == null || row.holders().isEmpty() || (split != null && split.involves(shard))) {
       return; // nothing moves during a split
     }
     memberOf(replicas.sourceOf(shard).resolveSibling(""))

@@ -137,7 +137,7 @@ final class Copies {
   /** Asked again for each piece of a file. */
   private long bytesPerSecond() {
     ShardMap shards = table.current();
-    if (shards.hasStoredPlacement()) {
+    if (!shards.isEmpty()) {
       policy = shards.placement().policy();
     }
     return policy.moveBytesPerSecond();

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The one thread that starts, stops and deletes the replicas of a running node, by carrying out its
- * {@link ReplicaPlan}. It sleeps while there is nothing to do.
+ * {@link ReplicaPlan}. It looks once a second, and whenever the placement table changes.
  */
 public final class ReplicaKeeper implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ReplicaKeeper.class);
@@ -50,7 +50,7 @@ public final class ReplicaKeeper implements AutoCloseable {
   private final Runnable afterNewReplica;
   private final Thread thread;
   private final Semaphore woken = new Semaphore(0);
-  private volatile boolean hasWork;
+
   private volatile boolean closed;
 
   // owned by the thread
@@ -102,11 +102,7 @@ public final class ReplicaKeeper implements AutoCloseable {
   /** Call once a second, for retries and for what no entry announces, such as a snapshot. */
   public void check() {
     reports.noteProgress();
-    if (hasWork
-        || table.current().hasStoredPlacement()
-        || raft.shards().stream().anyMatch(each -> whyStop(each).isPresent())) {
-      woken.release();
-    }
+    woken.release();
   }
 
   private void run() {
@@ -176,7 +172,7 @@ public final class ReplicaKeeper implements AutoCloseable {
   }
 
   private @Nullable Placement newestOf(ShardMap shards) {
-    return shards.hasStoredPlacement() && shards.placement().revision() > revision()
+    return !shards.isEmpty() && shards.placement().revision() > revision()
         ? shards.placement()
         : placement;
   }
@@ -189,8 +185,7 @@ public final class ReplicaKeeper implements AutoCloseable {
   private Optional<ShardMap> confirmedTable() throws InterruptedException {
     try {
       return Optional.of(table.confirmed(CONFIRM_LIMIT))
-          .filter(shards ->
-              shards.hasStoredPlacement() && shards.members().contains(setups.self().id()));
+          .filter(shards -> shards.members().contains(setups.self().id()));
     } catch (StoreUnavailable e) {
       log.debug("confirming the placement table failed; retrying", e);
       return Optional.empty();
@@ -267,9 +262,8 @@ public final class ReplicaKeeper implements AutoCloseable {
         && replica.membership().present().contains(replica.self().id())) {
       return Optional.of("restarting to finish joining the cluster");
     }
-    if (replica.shard() == Placement.HOME_SHARD
-        && (table.current().hasStoredPlacement() || replica.isDismissed())
-        && replica.membership().isDemoted()) {
+    if (replica.shard() == Placement.HOME_SHARD && replica.membership().isDemoted()) {
+
       return Optional.of("restarting as a listener");
     }
     // Ratis closes a leaving voter whose leader is silent, although the election may need its vote.
@@ -369,7 +363,6 @@ public final class ReplicaKeeper implements AutoCloseable {
           }
         });
     reports.update(revision(), entries);
-    hasWork = plan.steps().values().stream().anyMatch(step -> step != Step.KEEP);
   }
 
   /** Null if the node neither has a replica nor is going to. */

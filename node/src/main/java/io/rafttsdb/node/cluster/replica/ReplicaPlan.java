@@ -40,7 +40,7 @@ record ReplicaPlan(Map<Integer, Step> steps) {
   static ReplicaPlan of(
       UUID clusterId, String self, @Nullable Placement table, Map<Integer, LocalShard> local) {
     Map<Integer, Step> steps = new TreeMap<>();
-    if (table == null || !table.isStored() || !table.clusterId().equals(clusterId)) {
+    if (table == null || !table.clusterId().equals(clusterId)) {
       local.forEach((shard, own) -> steps.put(shard, keepRunning(own)));
       return new ReplicaPlan(steps);
     }

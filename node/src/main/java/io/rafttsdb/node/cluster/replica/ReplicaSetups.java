@@ -4,7 +4,6 @@ import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.bootstrap.SetAside;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.StartRefused;
-import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.cluster.messages.ShardPeers;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.peer.PeerTransport;
@@ -17,7 +16,6 @@ import io.rafttsdb.raft.ReplicaLimits;
 import io.rafttsdb.raft.ReplicaSetup;
 import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.DiskRoom;
-import io.rafttsdb.storage.api.KeyValue;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,10 +42,11 @@ public record ReplicaSetups(
    * @param hasSeenOthers whether this node is known to have run in a group with other voters
    */
   public List<ReplicaSetup> atStart(ReplicaDirectories directories, boolean hasSeenOthers)
-      throws StartRefused, InterruptedException {
+      throws StartRefused {
     List<Integer> shards = directories.runnable();
     if (directories.isNew() && !hasSeenOthers) {
-      shards = IntStream.range(0, joinsScaledCluster() ? 1 : initialShards()).boxed().toList();
+      // A node that joins gets its other shards by the placement table.
+      shards = IntStream.range(0, isFounder(joined) ? initialShards() : 1).boxed().toList();
     } else if (!shards.contains(Placement.HOME_SHARD)) {
       throw new StartRefused(
           directories.of(Placement.HOME_SHARD).toAbsolutePath()
@@ -58,15 +57,6 @@ public record ReplicaSetups(
           new NoSuchFileException(directories.of(Placement.HOME_SHARD).toString()));
     }
     return shards.stream().map(shard -> of(directories, shard)).toList();
-  }
-
-  /** A wrong "no" is harmless: a new member has nothing to forget, so it may start empty. */
-  private boolean joinsScaledCluster() throws InterruptedException {
-    return !isFounder(joined)
-        && initialShards() > 1
-        && new PeerClient(transport)
-            .reports(joined.clusterId(), firstMembers(joined)).values().stream()
-                .anyMatch(report -> report.revision() != KeyValue.ABSENT);
   }
 
   ReplicaSetup of(ReplicaDirectories directories, int shard) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public record ConfiguredScale(
     @Nullable Integer shards, @Nullable Integer replicas, Supplier<Optional<ShardCounts>> founded) {
 
-  /** The scale-out that is due in a cluster without a stored table. */
+  /** The scale-out with which a new cluster of this many nodes begins, if any. */
   Optional<ScaleGoal> firstGoal(int nodes) {
     return founded
         .get()

@@ -56,8 +56,7 @@ public final class FirstSplit {
           wait.isOver()
               || configured
                   .firstGoal(shards.members().all().size())
-                  .filter(
-                      goal -> !shards.hasStoredPlacement() || isUnderWay(goal, shards.placement()))
+                  .filter(goal -> !shards.hasScaledOut() || isUnderWay(goal, shards.placement()))
                   .isEmpty();
     }
     return !isOver;

@@ -8,7 +8,6 @@ import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.settings.FileDifference;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.Placement;
-import io.rafttsdb.node.shard.ScaleGoal;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.node.shard.ShardTable;
@@ -41,6 +40,7 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
   private final ClusterStore store;
   private final PeerClient peers;
   private final ConfiguredScale configured;
+  private final FirstTable firstTable;
   private final SealDuty seals;
   private final PauseClock pause = new PauseClock();
   private final Rounds thread = new Rounds("splits", this::round);
@@ -57,6 +57,7 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
     this.store = store;
     this.peers = peers;
     this.configured = configured;
+    this.firstTable = new FirstTable(store, peers, configured);
     this.seals = new SealDuty(table);
   }
 
@@ -70,21 +71,14 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
       if (shards.isEmpty()) {
         return REST_PAUSE;
       }
-      Optional<ScaleGoal> first =
-          shards.hasStoredPlacement() || isCompared
-              ? Optional.empty()
-              : configured.firstGoal(shards.members().all().size());
-      if (first.isPresent()) {
-        begin(shards, first.get());
+      if (firstTable.storeIfDue(shards)) {
         return ACTIVE_PAUSE;
       }
       if (!isCompared && table.isReady()) {
         isCompared = true;
         configured.warning(table.current().placement()).ifPresent(log::warn);
       }
-      if (!shards.hasStoredPlacement()) {
-        return REST_PAUSE;
-      }
+
       Placement placement = shards.placement();
       if (!Objects.equals(placement.split(), seen)) {
         seen = placement.split();
@@ -103,19 +97,6 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
       note("updating the placement table failed; retrying: " + e.getMessage());
     }
     return REST_PAUSE;
-  }
-
-  /** Succeeds once in a cluster's life, since only the first table replaces none. */
-  private void begin(ShardMap shards, ScaleGoal goal)
-      throws StoreUnavailable, InterruptedException {
-    if (shards.home().takesWrites() && store.update(shards.placement().withGoal(goal))) {
-      note(
-          "the new cluster gets "
-              + goal.shards()
-              + " shards with "
-              + goal.replicas()
-              + " replicas");
-    }
   }
 
   /** Needs no barrier: a step that was planned from an outdated table is not stored. */
@@ -166,7 +147,7 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
   @Override
   public void collect(MetricSink sink) {
     ShardMap shards = table.current();
-    boolean isActive = shards.hasStoredPlacement() && SplitPlanner.isActive(shards.placement());
+    boolean isActive = !shards.isEmpty() && SplitPlanner.isActive(shards.placement());
     sink.gauge(
         "raft_tsdb_scale_out_in_progress",
         "Whether shards are being split, or wait to be.",

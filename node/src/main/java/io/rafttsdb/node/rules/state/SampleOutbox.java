@@ -165,7 +165,7 @@ public final class SampleOutbox {
         refusals = refusals.plus(batch.sampleCount(), List.of(String.valueOf(e.getMessage())));
       } catch (StoreUnavailable e) {
         // A split also shows as a parent that is gone, or as children without a leader.
-        if (e.isSealed() || store.table().current().hasStoredPlacement()) {
+        if (e.isSealed() || store.table().current().hasScaledOut()) {
           return false;
         }
         throw e;

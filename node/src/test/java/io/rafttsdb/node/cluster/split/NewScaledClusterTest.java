@@ -72,7 +72,7 @@ final class NewScaledClusterTest {
   }
 
   private static void awaitTwoShardsWithThreeCopies(NodesInProcess nodes, int node) {
-    await().atMost(NodesInProcess.LIMIT).until(() -> nodes.shards(node).hasStoredPlacement());
+    await().atMost(NodesInProcess.LIMIT).until(() -> nodes.shards(node).hasScaledOut());
     nodes.awaitScaleOut();
     await()
         .atMost(NodesInProcess.LIMIT)

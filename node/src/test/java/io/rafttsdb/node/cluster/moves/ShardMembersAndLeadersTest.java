@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** How other shards follow the members of the first one, and how their leaders are spread. */
-final class ShardMembershipReconcilerTest {
+final class ShardMembersAndLeadersTest {
 
   private static final Member A = member("a", "1");
   private static final Member B = member("b", "1");
