@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.api.HistogramEncoder;
 import io.rafttsdb.promql.value.Histogram;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Samples;
@@ -83,7 +84,7 @@ public final class DeltaSums implements MessageSink {
 
   private final MessageSink sink;
   private final RequestBudget budget;
-  private final BudgetMeter meter;
+  private final BudgetScope meter;
   private final Deque<byte[]> plain = new ArrayDeque<>();
   private final Deque<byte[]> compressed = new ArrayDeque<>();
   private long takenBytes;
@@ -99,7 +100,7 @@ public final class DeltaSums implements MessageSink {
   public DeltaSums(MessageSink sink, RequestBudget budget) {
     this.sink = sink;
     this.budget = budget;
-    this.meter = new BudgetMeter(budget);
+    this.meter = new BudgetScope(budget);
   }
 
   /** Call it before a message with a delta is taken. Until then, messages pass straight through. */
@@ -126,10 +127,10 @@ public final class DeltaSums implements MessageSink {
       plain.add(message);
       return;
     }
-    long mark = meter.used();
-    meter.charge(COMPRESSING_COPIES * message.length);
+    long mark = meter.usedBytes();
+    meter.fill(COMPRESSING_COPIES * message.length);
     compressed.add(new Snappy().compress(message, message.length));
-    meter.releaseTo(mark + compressed.getLast().length);
+    meter.shrinkTo(mark + compressed.getLast().length);
     budget.release(message.length);
   }
 
@@ -178,7 +179,7 @@ public final class DeltaSums implements MessageSink {
   private void note(long hash) {
     if (hashCount == hashes.length) {
       int capacity = 2 * hashCount + 64;
-      meter.charge((long) Long.BYTES * capacity);
+      meter.fill((long) Long.BYTES * capacity);
       hashes = Arrays.copyOf(hashes, capacity);
     }
     hashes[hashCount++] = hash;
@@ -219,7 +220,7 @@ public final class DeltaSums implements MessageSink {
   /** Adds in the order of the request, so that a retry has the same sums to the last bit. */
   private void addUp() throws MalformedMessage, Stopped, InterruptedException {
     Map<Key, Delta> sums = new LinkedHashMap<>();
-    ProtoWriter out = new ProtoWriter(MESSAGE_BYTES_MAX, BudgetMeter.growthOf(budget));
+    ProtoWriter out = new ProtoWriter(MESSAGE_BYTES_MAX, BudgetScope.growthOf(budget));
     for (byte[] message = next(); message != null; message = next()) {
       ProtoReader fields = new ProtoReader(message, 0, message.length);
       while (fields.hasMore()) {
@@ -250,11 +251,11 @@ public final class DeltaSums implements MessageSink {
   private void add(Delta delta, Map<Key, Delta> sums) {
     Delta before = sums.get(delta.key);
     long beforeBytes = before == null ? 0 : before.memoryBytes();
-    long mark = meter.used() - beforeBytes;
-    meter.charge(ADDING_COPIES * (beforeBytes + delta.memoryBytes()));
+    long mark = meter.usedBytes() - beforeBytes;
+    meter.fill(ADDING_COPIES * (beforeBytes + delta.memoryBytes()));
     Delta sum = before == null ? delta : before.plus(delta);
     sums.put(sum.key, sum);
-    meter.releaseTo(Math.min(meter.used(), mark + sum.memoryBytes()));
+    meter.shrinkTo(Math.min(meter.usedBytes(), mark + sum.memoryBytes()));
   }
 
   private void passOnIfFull(ProtoWriter out) throws Stopped, InterruptedException {
@@ -291,7 +292,7 @@ public final class DeltaSums implements MessageSink {
     int end = outer.lengthDelimitedEnd();
     int start = outer.position();
     outer.moveTo(end);
-    meter.work(end - start);
+    meter.workOnBytes(end - start);
     int labelsEnd = RawLabels.end(afterLabels, message, start, end);
     int at = RawLabels.find(message, start, labelsEnd, LABEL);
     if (at < 0 || !RawLabels.valueAt(message, at, labelsEnd).equals(Temporality.DELTA)) {

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.ingest;
 
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
@@ -26,22 +27,22 @@ final class ExemplarAndMetadataDecoder {
   private final ProtoReader fields = new ProtoReader();
 
   /** Labels without a value are left out. The result is not charged, only the parsing. */
-  Exemplar exemplar(ProtoReader series, BudgetMeter meter) throws MalformedMessage, BadItem {
-    long mark = meter.used();
+  Exemplar exemplar(ProtoReader series, BudgetScope meter) throws MalformedMessage, BadItem {
+    long mark = meter.usedBytes();
     try {
       return read(series, meter);
     } finally {
-      meter.releaseTo(mark);
+      meter.shrinkTo(mark);
     }
   }
 
-  private Exemplar read(ProtoReader series, BudgetMeter meter) throws MalformedMessage, BadItem {
+  private Exemplar read(ProtoReader series, BudgetScope meter) throws MalformedMessage, BadItem {
     Labels.Builder labels = new Labels.Builder();
     int count = 0;
     long valueBits = 0; // fields with their default values are left out
     long timestampMs = 0;
     fields.enter(series);
-    meter.charge((long) RawLabels.PARSED_COPIES * (series.position() - fields.position()));
+    meter.fill((long) RawLabels.PARSED_COPIES * (series.position() - fields.position()));
     while (fields.hasMore()) {
       int tag = fields.tag();
       switch (tag) {

@@ -9,6 +9,7 @@ import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.TenantSettings;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -111,9 +112,9 @@ final class LabelRewriter {
   /** The new message stays charged. Positions are tracked only if there are origins to fill in. */
   Request rewrite(byte[] message, int length, @Nullable SampleOrigins origins, RequestBudget budget)
       throws MalformedMessage {
-    BudgetMeter meter = new BudgetMeter(budget);
-    BudgetMeter written = new BudgetMeter(budget);
-    ProtoWriter out = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, written::charge);
+    BudgetScope meter = new BudgetScope(budget);
+    BudgetScope written = new BudgetScope(budget);
+    ProtoWriter out = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, written::fill);
     ProtoReader request = new ProtoReader(message, 0, length);
     ProtoReader fields = new ProtoReader();
     Written dropped = Written.NOTHING;
@@ -124,7 +125,7 @@ final class LabelRewriter {
       int tag = request.tag();
       if (tag == WriteMessage.METADATA && user != null && user.isTenant()) {
         prefixFamily(request.message(), user.value(), out);
-        meter.work(request.position() - start);
+        meter.workOnBytes(request.position() - start);
         continue;
       }
       if (tag != WriteMessage.SERIES) {
@@ -133,7 +134,7 @@ final class LabelRewriter {
         continue;
       }
       int end = request.lengthDelimitedEnd();
-      meter.work(end - start);
+      meter.workOnBytes(end - start);
       int labels = request.position();
       int labelsEnd = RawLabels.end(fields, message, labels, end);
       fields.reset(message, labelsEnd, end);
@@ -170,10 +171,10 @@ final class LabelRewriter {
       position += samples;
       request.moveTo(end);
     }
-    meter.releaseAll();
+    meter.close();
     budget.charge(out.length());
     Request rewritten = new Request(out.copy(), dropped, refusals, origins);
-    written.releaseAll();
+    written.close();
     return rewritten;
   }
 
@@ -184,7 +185,7 @@ final class LabelRewriter {
    */
   byte[] stored(byte[] message, int start, int end, RequestBudget budget)
       throws MalformedMessage, BadItem {
-    BudgetMeter meter = new BudgetMeter(budget);
+    BudgetScope meter = new BudgetScope(budget);
     try {
       byte[] labels = changed(message, start, end, meter, budget);
       if (labels == null) {
@@ -194,7 +195,7 @@ final class LabelRewriter {
     } catch (RelabelRules.LabelsTooLong e) {
       throw new BadItem(String.valueOf(e.getMessage()));
     } finally {
-      meter.releaseAll();
+      meter.close();
     }
   }
 
@@ -262,7 +263,7 @@ final class LabelRewriter {
   }
 
   private byte @Nullable [] changed(
-      byte[] message, int start, int end, BudgetMeter meter, RequestBudget budget)
+      byte[] message, int start, int end, BudgetScope meter, RequestBudget budget)
       throws MalformedMessage, BadItem {
     long hash = RawLabels.hash(message, start, end);
     Rewritten known = kept.get(hash);

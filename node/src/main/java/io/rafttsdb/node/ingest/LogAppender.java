@@ -21,6 +21,7 @@ import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure;
 import io.rafttsdb.storage.api.Refusal;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -295,7 +296,7 @@ final class LogAppender {
   }
 
   private static long expectedBytes(Write write) {
-    return 2L * BudgetMeter.STEP_BYTES + (long) DECODING_FACTOR * write.body.decodedLength();
+    return 2L * BudgetScope.STEP_BYTES + (long) DECODING_FACTOR * write.body.decodedLength();
   }
 
   /** The caller must release the result. */

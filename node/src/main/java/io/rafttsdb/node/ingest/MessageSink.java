@@ -1,5 +1,6 @@
 package io.rafttsdb.node.ingest;
 
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.WireType;
@@ -30,7 +31,7 @@ public interface MessageSink {
 
   /** A builder that charges its buffers, and each message that it builds. */
   static WriteMessage newMessage(RequestBudget budget) {
-    return new WriteMessage(MESSAGE_BYTES_MAX, BudgetMeter.growthOf(budget));
+    return new WriteMessage(MESSAGE_BYTES_MAX, BudgetScope.growthOf(budget));
   }
 
   /**

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.settings.DistinctSources;
 import io.rafttsdb.node.settings.OperatorPairs;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.HistogramMessage;
 import io.rafttsdb.wire.ProtoReader;
@@ -72,7 +73,7 @@ final class PodRewriter {
   private final DistinctSources distinct;
   private final byte[] message;
   private final RequestBudget budget;
-  private final BudgetMeter written;
+  private final BudgetScope written;
   private final ProtoWriter out;
   private final ProtoReader fields = new ProtoReader();
   private final ProtoReader item = new ProtoReader();
@@ -94,8 +95,8 @@ final class PodRewriter {
     this.message = message;
     this.origins = origins;
     this.budget = budget;
-    this.written = new BudgetMeter(budget);
-    this.out = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, written::charge);
+    this.written = new BudgetScope(budget);
+    this.out = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, written::fill);
   }
 
   /** The new messages stay charged. */
@@ -114,7 +115,7 @@ final class PodRewriter {
         request.skip(tag);
         out.raw(message, field, request.position());
       }
-      written.work(request.position() - field);
+      written.workOnBytes(request.position() - field);
       if (out.length() > PART_BYTES || !request.hasMore()) {
         budget.charge(out.length());
         parts.add(new Part(out.copy(), origins));
@@ -122,7 +123,7 @@ final class PodRewriter {
         origins = origins == null ? null : new SampleOrigins(budget);
       }
     }
-    written.releaseAll();
+    written.close();
     return parts;
   }
 

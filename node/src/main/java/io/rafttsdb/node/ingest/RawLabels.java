@@ -8,6 +8,7 @@ import io.rafttsdb.node.shard.SeriesRoutes;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.storage.api.ShardRouting;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -447,11 +448,11 @@ final class RawLabels {
   }
 
   /** Labels without a value are left out. The result is not charged, only the parsing. */
-  static Labels parse(byte[] message, int start, int end, BudgetMeter meter)
+  static Labels parse(byte[] message, int start, int end, BudgetScope meter)
       throws MalformedMessage, BadItem {
-    long mark = meter.used();
+    long mark = meter.usedBytes();
     try {
-      meter.charge((long) PARSED_COPIES * (end - start));
+      meter.fill((long) PARSED_COPIES * (end - start));
       Labels plain = PlainLabels.copy(message, start, end);
       Labels set = plain == null ? decode(message, start, end, meter) : plain;
       if (!set.has(Labels.METRIC_NAME)) {
@@ -459,11 +460,11 @@ final class RawLabels {
       }
       return set;
     } finally {
-      meter.releaseTo(mark);
+      meter.shrinkTo(mark);
     }
   }
 
-  static Labels decode(byte[] message, int start, int end, BudgetMeter meter)
+  static Labels decode(byte[] message, int start, int end, BudgetScope meter)
       throws MalformedMessage, BadItem {
     Labels.Builder labels = new Labels.Builder();
     int count = 0;
@@ -476,7 +477,7 @@ final class RawLabels {
   }
 
   /** Parses a label and adds it unless its value is empty. Returns the new count of labels. */
-  static int addLabel(ProtoReader fields, Labels.Builder labels, int count, BudgetMeter meter)
+  static int addLabel(ProtoReader fields, Labels.Builder labels, int count, BudgetScope meter)
       throws MalformedMessage, BadItem {
     String name = "";
     String value = "";
@@ -499,7 +500,7 @@ final class RawLabels {
     if (count == COUNT_MAX) {
       throw new BadItem("expected at most " + COUNT_MAX + " labels, found more");
     }
-    meter.charge(PARSED_BYTES);
+    meter.fill(PARSED_BYTES);
     labels.set(name, value);
     return count + 1;
   }

@@ -16,6 +16,7 @@ import io.rafttsdb.storage.api.HaVerdict;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.Labels;
@@ -107,7 +108,7 @@ final class RequestDecoder {
       SenderReader senders,
       LabelComparison labels,
       @Nullable Piece piece,
-      BudgetMeter meter,
+      BudgetScope meter,
       Admission admission,
       Set<Labels> admitted,
       @Nullable SampleOrigins origins) {}
@@ -305,7 +306,7 @@ final class RequestDecoder {
             reader,
             new LabelComparison(reader),
             piece,
-            new BudgetMeter(allowance.budget),
+            new BudgetScope(allowance.budget),
             allowance.admission,
             new HashSet<>(),
             body.wantsPositions() ? new SampleOrigins(allowance.budget) : null);
@@ -357,7 +358,7 @@ final class RequestDecoder {
       if (count > 0 && context.piece == null) {
         throw BadRequest.sealed();
       }
-      context.meter.work(request.position() - before);
+      context.meter.workOnBytes(request.position() - before);
       for (int i = 0; i < count; i++) {
         int item = series(i, context);
         if (isFull) {
@@ -389,12 +390,12 @@ final class RequestDecoder {
 
   /** Reserves bytes in the current slice, or marks the slice as full. */
   private boolean hasRoom(int more, Context context) {
-    if ((bytes + more > from.bytesMax() || context.meter.used() > SLICE_MEMORY_MAX)
+    if ((bytes + more > from.bytesMax() || context.meter.usedBytes() > SLICE_MEMORY_MAX)
         && !batch.isEmpty()) {
       isFull = true;
       return false;
     }
-    context.meter.charge((long) SliceCost.MEMORY_PER_LOG_BYTE * more);
+    context.meter.fill((long) SliceCost.MEMORY_PER_LOG_BYTE * more);
     bytes += more;
     return true;
   }
@@ -643,14 +644,14 @@ final class RequestDecoder {
   /** Gives the last sample the mark of its process, once all members can read that in the log. */
   private void mark(long mark, Context context) {
     if (mark != ProcessMark.NONE && context.takesMarks) {
-      context.meter.charge((long) SliceCost.MEMORY_PER_LOG_BYTE * Long.BYTES);
+      context.meter.fill((long) SliceCost.MEMORY_PER_LOG_BYTE * Long.BYTES);
       // Apply adds a zero of its own after a rollout, unless the mark forbids it.
       batch.mark(context.takesStarts ? mark : ProcessMark.withoutZero(mark));
     }
   }
 
   private void histogram(int start, int end, Context context) throws MalformedMessage, BadRequest {
-    context.meter.work(SliceCost.ITEM_BYTES); // even if it is refused
+    context.meter.workOnBytes(SliceCost.ITEM_BYTES); // even if it is refused
     histogram.read(message, start, end);
     long timestampMs = histogram.timestampMs();
     try {
@@ -667,11 +668,11 @@ final class RequestDecoder {
         return;
       }
       if (isAccepted(timestampMs, SAMPLE_BYTES + SliceCost.logBytes(decoded), context)) {
-        context.meter.charge(SliceCost.memoryBytes(decoded));
+        context.meter.fill(SliceCost.memoryBytes(decoded));
         if (decoded.hint() != CounterResetHint.GAUGE
             && needsStartSample(histogram.startMs(), timestampMs, context)
             && !decoded.isStale()) {
-          context.meter.charge(SliceCost.memoryBytes(decoded));
+          context.meter.fill(SliceCost.memoryBytes(decoded));
           batch.histogram(histogram.startMs(), decoded.empty()).asStart();
           mark(histogram.mark(), context);
         }
@@ -935,7 +936,7 @@ final class RequestDecoder {
           && reserveInRow(SAMPLE_BYTES + decoded.labels().canonical().length, false, context)) {
         isSorted &= decoded.timestampMs() >= exemplarMs;
         exemplarMs = decoded.timestampMs();
-        context.meter.charge(SliceCost.ITEM_BYTES);
+        context.meter.fill(SliceCost.ITEM_BYTES);
         batch.exemplar(decoded);
       } else if (!isFull) {
         refused.addExemplar(ExemplarsAndMetadata.Reason.SERIES);
@@ -962,7 +963,7 @@ final class RequestDecoder {
         repeatedMetadata = decoded;
       } else if (hasRoom(
           decoded.family().length() + decoded.help().length() + decoded.unit().length(), context)) {
-        context.meter.charge(2 * SliceCost.ITEM_BYTES);
+        context.meter.fill(2 * SliceCost.ITEM_BYTES);
         batch.metadata(decoded);
       }
     } catch (BadItem e) {
@@ -1073,7 +1074,7 @@ final class RequestDecoder {
   private void notePosition(String reason, RefusalReason kind, Context context) {
     RefusedPositions positions = context.refusals.positions();
     if (context.origins != null && !positions.isFull()) {
-      context.meter.charge(RefusedPositions.POSITION_BYTES);
+      context.meter.fill(RefusedPositions.POSITION_BYTES);
       positions.add(position, reason, kind);
     }
   }
@@ -1145,7 +1146,7 @@ final class RequestDecoder {
     if ((needsRoom && isCurrent && !admit(context)) || !hasRoom(length + more, context)) {
       return RowState.NOT_BEGUN;
     }
-    context.meter.charge(SliceCost.ITEM_BYTES);
+    context.meter.fill(SliceCost.ITEM_BYTES);
     batch.series(labels).sender(sender);
     ref = SampleBatch.NO_REF;
     return RowState.OPEN;

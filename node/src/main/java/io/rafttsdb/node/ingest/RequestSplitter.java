@@ -4,6 +4,7 @@ import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.SeriesRoutes;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.ShardRouting;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
@@ -112,11 +113,11 @@ final class RequestSplitter {
       RequestBudget budget)
       throws MalformedMessage {
     budget.charge(length);
-    BudgetMeter meter = new BudgetMeter(budget);
+    BudgetScope meter = new BudgetScope(budget);
     try {
       return shardMessages(message, length, to, origins, senders, meter);
     } finally {
-      meter.releaseAll();
+      meter.close();
       if (ends.length > KEPT_FIELDS_MAX) {
         ends = new int[FIELDS_FIRST];
         homes = new short[FIELDS_FIRST];
@@ -130,7 +131,7 @@ final class RequestSplitter {
       Destinations to,
       @Nullable SampleOrigins[] origins,
       SenderReader senders,
-      BudgetMeter meter)
+      BudgetScope meter)
       throws MalformedMessage {
     int shards = origins.length;
     position = 0;
@@ -150,7 +151,7 @@ final class RequestSplitter {
         int shard = nextOtherField(message, to);
         keep(request.position(), shard, lengths, meter);
       }
-      meter.work(request.position() - before);
+      meter.workOnBytes(request.position() - before);
     }
     byte[][] shardMessages = new byte[shards][];
     for (int shard = 0; shard < shards; shard++) {
@@ -233,7 +234,7 @@ final class RequestSplitter {
     }
   }
 
-  private void keep(int end, int shard, int[] lengths, BudgetMeter meter) {
+  private void keep(int end, int shard, int[] lengths, BudgetScope meter) {
     if (shard != NOWHERE) {
       lengths[shard] += end - (count == 0 ? 0 : ends[count - 1]);
     }
@@ -242,7 +243,7 @@ final class RequestSplitter {
       return;
     }
     if (count == ends.length) {
-      meter.charge(count * ((long) Integer.BYTES + Short.BYTES));
+      meter.fill(count * ((long) Integer.BYTES + Short.BYTES));
       ends = Arrays.copyOf(ends, count * 2);
       homes = Arrays.copyOf(homes, count * 2);
     }
@@ -251,7 +252,7 @@ final class RequestSplitter {
     count++;
   }
 
-  private int shardOf(byte[] message, int i, SeriesRoutes routes, BudgetMeter meter)
+  private int shardOf(byte[] message, int i, SeriesRoutes routes, BudgetScope meter)
       throws MalformedMessage {
     if (canonicalLengths[i] > 0) {
       return routes.shardOf(hashes[i]);

@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.protocol.prometheus.RemoteWrite;
 import io.rafttsdb.protocol.prometheus.RemoteWrite2;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -99,7 +100,7 @@ final class Version2Transcoder {
   // The current request.
   private byte[] in = new byte[0];
   private RequestBudget budget = RequestBudget.UNLIMITED;
-  private BudgetMeter meter = BudgetMeter.unlimited();
+  private BudgetScope meter = BudgetScope.unlimited();
 
   // Offsets of the symbols in the request.
   private int[] symbolStarts = new int[NUMBERS_FIRST];
@@ -137,7 +138,7 @@ final class Version2Transcoder {
   /** Returns the 1.0 message, and records what is dropped in the refusals. */
   byte[] transcode(byte[] body, Refusals refusals, RequestBudget requestBudget) throws BadRequest {
     budget = requestBudget;
-    meter = new BudgetMeter(requestBudget);
+    meter = new BudgetScope(requestBudget);
     try {
       return buffer.read(
           RequestBody.snappy(body),
@@ -164,7 +165,7 @@ final class Version2Transcoder {
       byte[] message, Refusals refusals, RequestBudget requestBudget, LargeWrite.Parts parts)
       throws BadRequest, MalformedMessage, MessageSink.Stopped, InterruptedException {
     budget = requestBudget;
-    meter = new BudgetMeter(requestBudget);
+    meter = new BudgetScope(requestBudget);
     try {
       begin(message, message.length);
       while (request.findField(REQUEST_SERIES)) {
@@ -190,21 +191,21 @@ final class Version2Transcoder {
 
   private void nextSeries(Refusals refusals) throws MalformedMessage {
     int end = request.lengthDelimitedEnd();
-    meter.work(end - request.position() + 1L);
+    meter.workOnBytes(end - request.position() + 1L);
     series(request.position(), end, refusals);
     request.moveTo(end);
   }
 
   private void grow(long bytes) {
-    BudgetMeter.growthOf(budget).accept(bytes);
+    BudgetScope.growthOf(budget).accept(bytes);
   }
 
   private void clear() {
     out.clear();
     labels.clear();
     withoutStart.clear(HistogramDecoder.BYTES_MAX);
-    meter.releaseAll();
-    meter = BudgetMeter.unlimited();
+    meter.close();
+    meter = BudgetScope.unlimited();
     budget = RequestBudget.UNLIMITED;
     familiesBySymbol = new HashMap<>();
     familiesByName = new HashMap<>();
@@ -239,7 +240,7 @@ final class Version2Transcoder {
         throw BadRequest.tooMany("symbols", SYMBOLS_MAX);
       }
       if (symbols == symbolStarts.length) {
-        meter.charge(3L * Integer.BYTES * symbols);
+        meter.fill(3L * Integer.BYTES * symbols);
         symbolStarts = Arrays.copyOf(symbolStarts, symbols * 2);
         symbolEnds = Arrays.copyOf(symbolEnds, symbols * 2);
         seenHelp = new int[symbols * 2];
@@ -268,7 +269,7 @@ final class Version2Transcoder {
 
   /** Metadata keeps its bytes, so that the leader refuses what is not UTF-8, as it does in 1.0. */
   private byte[] symbol(int place) {
-    meter.charge((long) TEXT_COPIES * (symbolEnds[place] - symbolStarts[place]));
+    meter.fill((long) TEXT_COPIES * (symbolEnds[place] - symbolStarts[place]));
     return Arrays.copyOfRange(in, symbolStarts[place], symbolEnds[place]);
   }
 
@@ -428,7 +429,7 @@ final class Version2Transcoder {
 
   private void ref(long ref) {
     if (refCount == refs.length) {
-      meter.charge(2L * Long.BYTES * refCount); // the old array too, while it is copied
+      meter.fill(2L * Long.BYTES * refCount); // the old array too, while it is copied
       refs = Arrays.copyOf(refs, refCount * 2);
     }
     refs[refCount++] = ref & 0xffff_ffffL;
@@ -519,11 +520,11 @@ final class Version2Transcoder {
     seenHelp[nameSymbol] = (int) help + 1;
     Family family = family(seriesType, nameSymbol);
     if (writtenMetadata.add(((long) family.number << SYMBOL_BITS | help) << SYMBOL_BITS | unit)) {
-      meter.charge(ENTRY_BYTES);
-      long mark = meter.used();
+      meter.fill(ENTRY_BYTES);
+      long mark = meter.usedBytes();
       byte[] name = family.name.getBytes(ISO_8859_1);
       out.metadata(seriesType.number(), name, symbol((int) help), symbol((int) unit));
-      meter.releaseTo(mark);
+      meter.shrinkTo(mark);
     }
   }
 
@@ -531,7 +532,7 @@ final class Version2Transcoder {
     return familiesBySymbol.computeIfAbsent(
         (long) type.number() << SYMBOL_BITS | nameSymbol,
         _ -> {
-          meter.charge(3 * ENTRY_BYTES);
+          meter.fill(3 * ENTRY_BYTES);
           String name = familyName(type, new String(symbol(nameSymbol), ISO_8859_1));
           Family next = new Family(familiesByName.size(), name);
           return familiesByName.computeIfAbsent(type.number() + " " + name, _ -> next);

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.ingest;
 
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.NativeHistogram;
@@ -60,7 +61,7 @@ public final class MessageText {
 
   private static String labels(byte[] message, int start, int end) throws MalformedMessage {
     try {
-      return RawLabels.parse(message, start, end, BudgetMeter.unlimited()).toString();
+      return RawLabels.parse(message, start, end, BudgetScope.unlimited()).toString();
     } catch (BadItem e) {
       return String.valueOf(e.getMessage());
     }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -32,7 +33,7 @@ final class PlainLabelsTest {
         taken++;
         assertThat(plain)
             .as(() -> HexFormat.of().formatHex(raw))
-            .isEqualTo(RawLabels.decode(raw, 0, raw.length, BudgetMeter.unlimited()));
+            .isEqualTo(RawLabels.decode(raw, 0, raw.length, BudgetScope.unlimited()));
       }
     }
     assertThat(taken).isGreaterThan(10_000);

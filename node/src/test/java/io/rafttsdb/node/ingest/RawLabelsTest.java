@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.testing.SeededTest;
 import io.rafttsdb.wire.ProtoReader;
@@ -51,7 +52,7 @@ final class RawLabelsTest {
     byte[] raw = RawRequest.labels(labels);
     byte[][] known = eachOf(labels);
 
-    assertThat(RawLabels.parse(raw, 0, raw.length, BudgetMeter.unlimited()))
+    assertThat(RawLabels.parse(raw, 0, raw.length, BudgetScope.unlimited()))
         .isEqualTo(Labels.of(labels));
     assertThat(RawLabels.isSame(raw, 0, raw.length, known)).isTrue();
 
@@ -76,7 +77,7 @@ final class RawLabelsTest {
       boolean same = RawLabels.isSame(bytes, 0, bytes.length, eachOf(labels));
       assertThat(same).isEqualTo(Arrays.equals(bytes, sound));
       try {
-        Labels parsed = RawLabels.parse(bytes, 0, bytes.length, BudgetMeter.unlimited());
+        Labels parsed = RawLabels.parse(bytes, 0, bytes.length, BudgetScope.unlimited());
         assertThat(Labels.fromCanonical(parsed.canonical())).isEqualTo(parsed);
       } catch (MalformedMessage | BadItem e) {
         assertThat(e).hasMessageMatching("(?s).+");
@@ -112,7 +113,7 @@ final class RawLabelsTest {
   @Test
   void unsortedLabelsAndEmptyValuesAreNormalized() throws Exception {
     byte[] raw = RawRequest.labels("b", "2", "__name__", "m", "c", "", "a", "1");
-    assertThat(RawLabels.parse(raw, 0, raw.length, BudgetMeter.unlimited()))
+    assertThat(RawLabels.parse(raw, 0, raw.length, BudgetScope.unlimited()))
         .isEqualTo(Labels.of("__name__", "m", "a", "1", "b", "2"));
   }
 
@@ -125,7 +126,7 @@ final class RawLabelsTest {
 
   private static void assertBad(String reason, String... labels) {
     byte[] raw = RawRequest.labels(labels);
-    assertThatThrownBy(() -> RawLabels.parse(raw, 0, raw.length, BudgetMeter.unlimited()))
+    assertThatThrownBy(() -> RawLabels.parse(raw, 0, raw.length, BudgetScope.unlimited()))
         .isInstanceOf(BadItem.class)
         .hasMessage(reason);
   }
@@ -141,7 +142,7 @@ final class RawLabelsTest {
                     .field(2, new byte[] {(byte) 0xc3, '('})
                     .bytes())
             .bytes();
-    assertThatThrownBy(() -> RawLabels.parse(raw, 0, raw.length, BudgetMeter.unlimited()))
+    assertThatThrownBy(() -> RawLabels.parse(raw, 0, raw.length, BudgetScope.unlimited()))
         .isInstanceOf(BadItem.class)
         .hasMessageContaining("UTF-8");
   }

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.model;
 
 import java.util.Comparator;
+import java.util.function.LongConsumer;
 
 /**
  * What one piece of work has charged to a {@link RequestBudget}; closing it gives all of that back.
@@ -18,8 +19,17 @@ public final class BudgetScope implements AutoCloseable {
   /** The object and the array header of a string or a label set. */
   private static final int TEXT_BYTES = 44;
 
-  private static final long STEP_BYTES = 32 << 10;
-  private static final int WORK_BETWEEN_CHECKS = 1 << 10;
+  /** The request's budget is charged at most this much more than is used. */
+  public static final int STEP_BYTES = 16 << 10;
+
+  /** More than this is given back when it is no longer used. */
+  private static final int SPARE_BYTES_MAX = 64 << 10;
+
+  /** The deadline is checked after as much work as copying this many bytes. */
+  private static final int WORK_BYTES_MAX = 256 << 10;
+
+  /** One unit of work, such as visiting a series, counts as copying this many bytes. */
+  private static final int BYTES_PER_WORK = 256;
 
   /** Matching this many characters counts as one unit of work. */
   private static final int CHARS_PER_WORK = 8;
@@ -27,7 +37,7 @@ public final class BudgetScope implements AutoCloseable {
   private final RequestBudget request;
   private long usedBytes;
   private long chargedBytes; // to the request; at least usedBytes
-  private long work;
+  private long workBytes; // since the deadline was last checked
 
   public BudgetScope(RequestBudget request) {
     this.request = request;
@@ -35,6 +45,17 @@ public final class BudgetScope implements AutoCloseable {
 
   public static BudgetScope unlimited() {
     return new BudgetScope(RequestBudget.UNLIMITED);
+  }
+
+  /** Charges the growth of a buffer directly to a budget, and releases a negative one. */
+  public static LongConsumer growthOf(RequestBudget budget) {
+    return bytes -> {
+      if (bytes >= 0) {
+        budget.charge(bytes);
+      } else {
+        budget.release(-bytes);
+      }
+    };
   }
 
   /** For work on other threads, which can't share a scope. */
@@ -59,6 +80,12 @@ public final class BudgetScope implements AutoCloseable {
     usedBytes += bytes;
   }
 
+  /** Charges memory, and counts the work of filling it. */
+  public void fill(long bytes) {
+    charge(bytes);
+    workOnBytes(bytes);
+  }
+
   public void release(long bytes) {
     shrinkTo(usedBytes - bytes);
   }
@@ -70,7 +97,7 @@ public final class BudgetScope implements AutoCloseable {
   /** Releases everything above this amount. */
   public void shrinkTo(long bytes) {
     usedBytes = Math.min(usedBytes, bytes);
-    if (chargedBytes - usedBytes > 2 * STEP_BYTES) {
+    if (chargedBytes - usedBytes > SPARE_BYTES_MAX) {
       request.release(chargedBytes - usedBytes);
       chargedBytes = usedBytes;
     }
@@ -78,9 +105,14 @@ public final class BudgetScope implements AutoCloseable {
 
   /** Counts work, such as series visited, and checks the deadline when enough has added up. */
   public void work(long units) {
-    work += units;
-    if (work >= WORK_BETWEEN_CHECKS) {
-      work = 0;
+    workOnBytes(units * BYTES_PER_WORK);
+  }
+
+  /** Counts work that takes about as long as copying this many bytes. */
+  public void workOnBytes(long bytes) {
+    workBytes += bytes;
+    if (workBytes >= WORK_BYTES_MAX) {
+      workBytes = 0;
       request.checkDeadline();
     }
   }
@@ -121,7 +153,7 @@ public final class BudgetScope implements AutoCloseable {
     return TEXT_BYTES + (long) text.length();
   }
 
-  /** Idempotent. */
+  /** Gives everything back. The scope may be used again. */
   @Override
   public void close() {
     request.release(chargedBytes);

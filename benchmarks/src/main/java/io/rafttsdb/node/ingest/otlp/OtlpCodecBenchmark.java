@@ -4,10 +4,10 @@ import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
 import static io.rafttsdb.wire.WireType.TYPE_BITS;
 
 import io.rafttsdb.bench.CodecRequests;
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.settings.ProtocolSettings;
 import io.rafttsdb.protocol.otlp.Otlp;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
 import java.io.IOException;
@@ -49,8 +49,8 @@ public class OtlpCodecBenchmark {
   };
 
   private final byte[] request = CodecRequests.otlp();
-  private final Repeats<Attributes.Attribute> attributes = new Repeats<>(BudgetMeter.unlimited());
-  private final DataPoint point = new DataPoint(BudgetMeter.unlimited(), attributes);
+  private final Repeats<Attributes.Attribute> attributes = new Repeats<>(BudgetScope.unlimited());
+  private final DataPoint point = new DataPoint(BudgetScope.unlimited(), attributes);
 
   /** Reads every point with its attributes, and holds one at a time. */
   @Benchmark

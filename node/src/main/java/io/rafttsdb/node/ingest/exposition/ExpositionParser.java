@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ingest.BadItem;
 import io.rafttsdb.node.ingest.BadRequest;
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.exposition.KnownSeries.Bound;
 import io.rafttsdb.node.ingest.exposition.LineReader.FloatParts;
 import io.rafttsdb.node.text.EpochUnit;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -47,7 +47,7 @@ public final class ExpositionParser {
   /** Memory of a label without its text: an object, two arrays, and its places in two lists. */
   private static final int LABEL_BYTES = 128;
 
-  private final BudgetMeter meter;
+  private final BudgetScope meter;
   private final LineReader line;
   private final boolean isOpenMetrics;
   private final @Nullable EpochUnit statedUnit;
@@ -81,7 +81,7 @@ public final class ExpositionParser {
   /** Charges the current line to a budget, and checks its deadline. */
   public ExpositionParser(
       InputStream in, ExpositionFormat format, EpochUnit unit, RequestBudget budget) {
-    this.meter = new BudgetMeter(budget);
+    this.meter = new BudgetScope(budget);
     this.line = new LineReader(in, meter);
     this.isOpenMetrics = format == ExpositionFormat.OPEN_METRICS;
     this.statedUnit = unit == format.unit() ? null : unit;
@@ -308,7 +308,7 @@ public final class ExpositionParser {
     boolean isNamed = hasName;
     line.skipBlanks();
     while (!line.skip('}')) {
-      meter.charge(LABEL_BYTES);
+      meter.fill(LABEL_BYTES);
       boolean isQuoted = line.peek() == '"';
       byte[] name = isQuoted ? line.quoted() : line.name(false);
       if (name.length == 0) {

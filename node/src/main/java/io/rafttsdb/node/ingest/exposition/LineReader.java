@@ -3,12 +3,12 @@ package io.rafttsdb.node.ingest.exposition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ingest.BadItem;
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.text.ByteSearch;
 import io.rafttsdb.node.text.DecimalReader;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.promql.ast.NumberText;
+import io.rafttsdb.storage.model.BudgetScope;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;
@@ -27,7 +27,7 @@ final class LineReader {
   private static final int LINE_COPIES = 6;
 
   private final InputStream in;
-  private final BudgetMeter meter;
+  private final BudgetScope meter;
   private final byte[] chunk = new byte[CHUNK_BYTES];
   private final DecimalReader decimals = new DecimalReader();
   private int chunkAt;
@@ -40,13 +40,13 @@ final class LineReader {
   private boolean isEnded;
 
   /** The meter holds the current line. */
-  LineReader(InputStream in, BudgetMeter meter) {
+  LineReader(InputStream in, BudgetScope meter) {
     this.meter = meter;
     this.in = in;
   }
 
   boolean next() throws IOException {
-    meter.releaseTo(0);
+    meter.shrinkTo(0);
     if (line.length > CHUNK_BYTES) {
       line = new byte[CHUNK_BYTES];
     }
@@ -73,7 +73,7 @@ final class LineReader {
     if (chunkAt == chunkEnd) {
       chunkAt = 0;
       chunkEnd = Math.max(0, in.read(chunk));
-      meter.work(chunkEnd);
+      meter.workOnBytes(chunkEnd);
     }
     return chunkAt < chunkEnd;
   }
@@ -81,7 +81,7 @@ final class LineReader {
   private void keep(int end) {
     int more = Math.min(end - chunkAt, LINE_BYTES_MAX - length);
     isTooLong |= more < end - chunkAt;
-    meter.charge((long) LINE_COPIES * more);
+    meter.fill((long) LINE_COPIES * more);
     if (length + more > line.length) {
       line = Arrays.copyOf(line, Math.max(length + more, 2 * line.length));
     }

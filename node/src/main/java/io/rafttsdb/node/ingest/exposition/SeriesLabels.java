@@ -2,9 +2,9 @@ package io.rafttsdb.node.ingest.exposition;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.LabelCache;
 import io.rafttsdb.node.ingest.MessageSink;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoWriter;
 import io.rafttsdb.wire.SeriesMessage;
@@ -44,7 +44,7 @@ final class SeriesLabels implements KnownSeries {
     this.cache = cache.cursor();
     extra.forEach(
         (name, value) -> this.extra.add(new Label(name.getBytes(UTF_8), value.getBytes(UTF_8))));
-    this.encoded = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, BudgetMeter.growthOf(budget));
+    this.encoded = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, BudgetScope.growthOf(budget));
   }
 
   private byte[] scope(Bound bound) {

@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ingest.BadItem;
 import io.rafttsdb.node.ingest.BadRequest;
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.influx.LineParser.Point.Field;
 import io.rafttsdb.node.ingest.influx.LineParser.Point.Tag;
 import io.rafttsdb.node.text.ByteSearch;
 import io.rafttsdb.node.text.DecimalReader;
 import io.rafttsdb.node.text.TextInput;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
@@ -75,7 +75,7 @@ final class LineParser<K> {
   private final Keys<K> keys;
   private final DecimalReader decimals = new DecimalReader();
   private final Precision precision;
-  private final BudgetMeter meter; // holds the current line
+  private final BudgetScope meter; // holds the current line
   private int at;
   private int line = 1;
 
@@ -95,7 +95,7 @@ final class LineParser<K> {
 
   /** The text must not be modified during parsing. */
   LineParser(byte[] text, Precision precision, Keys<K> keys, RequestBudget budget) {
-    this.meter = new BudgetMeter(budget);
+    this.meter = new BudgetScope(budget);
     this.text = text;
     this.keys = keys;
     this.precision = precision;
@@ -116,8 +116,8 @@ final class LineParser<K> {
   /** The next point, or null at the end. Malformed lines are skipped and added to the refusals. */
   @Nullable Point<K> next(Refusals refusals) {
     while (at < text.length) {
-      meter.releaseTo(0);
-      meter.work(WORD_BYTES);
+      meter.shrinkTo(0);
+      meter.workOnBytes(WORD_BYTES);
       skipBlanks();
       int begun = line;
       try {
@@ -162,7 +162,7 @@ final class LineParser<K> {
   /** Reads a point again by its {@link Point#offset}. Line numbers mean nothing from then on. */
   Point<K> pointAt(int offset) {
     at = offset;
-    meter.releaseTo(0);
+    meter.shrinkTo(0);
     try {
       return pointInEitherDialect();
     } catch (BadItem e) {
@@ -187,7 +187,7 @@ final class LineParser<K> {
       }
       at = start;
       pairsBackslashes = false;
-      meter.releaseTo(0);
+      meter.shrinkTo(0);
       try {
         return point();
       } catch (BadItem _) {
@@ -225,7 +225,7 @@ final class LineParser<K> {
     int guessedEnd = keyEnd();
     K known = guessedEnd == start ? null : keys.recall(text, start, guessedEnd);
     if (known != null) {
-      meter.work(guessedEnd - start);
+      meter.workOnBytes(guessedEnd - start);
       at = guessedEnd + 1;
       return known;
     }
@@ -260,7 +260,7 @@ final class LineParser<K> {
       byte[] value = word(false);
       refuseSwallowedTag(name, valueStart);
       if (at - start > KEY_BYTES_MAX) {
-        meter.releaseTo(0); // the rest is only read for its length
+        meter.shrinkTo(0); // the rest is only read for its length
       } else if (value.length > 0) {
         tags.add(new Tag(name, value));
       }
@@ -338,9 +338,9 @@ final class LineParser<K> {
     if (!Double.isNaN(value)) {
       return value;
     }
-    long mark = meter.used();
+    long mark = meter.usedBytes();
     String word = plain(start, at);
-    meter.releaseTo(mark);
+    meter.shrinkTo(mark);
     return switch (word) {
       case "t", "T", "true", "True", "TRUE" -> 1.0;
       case "f", "F", "false", "False", "FALSE" -> 0.0;
@@ -354,10 +354,10 @@ final class LineParser<K> {
   }
 
   private double finite(int start, int end) {
-    long mark = meter.used();
+    long mark = meter.usedBytes();
     charge(end - start); // a long number is copied
     double value = decimals.finite(text, start, end);
-    meter.releaseTo(mark);
+    meter.shrinkTo(mark);
     return value;
   }
 
@@ -463,7 +463,7 @@ final class LineParser<K> {
   }
 
   private void charge(int length) {
-    meter.charge(WORD_BYTES + (long) TEXT_COPIES * length);
+    meter.fill(WORD_BYTES + (long) TEXT_COPIES * length);
   }
 
   private boolean isEscape(int i) {

@@ -2,11 +2,11 @@ package io.rafttsdb.node.ingest.influx;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.LabelCache;
 import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.influx.LineParser.LineKey;
 import io.rafttsdb.node.ingest.influx.LineParser.Point.Tag;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoWriter;
@@ -88,7 +88,7 @@ record PointLabels(byte[] bytes, int start, int end) {
       this.destination = destination;
       this.scope = destination.scope();
       this.cache = cache.cursor();
-      this.encoded = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, BudgetMeter.growthOf(budget));
+      this.encoded = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, BudgetScope.growthOf(budget));
     }
 
     @Override

@@ -2,11 +2,11 @@ package io.rafttsdb.node.ingest.influx;
 
 import static java.util.Objects.requireNonNull;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.influx.LineParser.Point;
 import io.rafttsdb.node.ingest.influx.LineParser.Time;
 import io.rafttsdb.node.text.ByteSearch;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -44,7 +44,7 @@ final class TakenMilliseconds {
   private final long seed = mix(0, System.nanoTime());
 
   private final Supplier<LineParser<PointLabels>> parsers;
-  private final BudgetMeter meter;
+  private final BudgetScope meter;
   private final IntsByHash firstLines;
   private final IntsByHash extraNanos;
 
@@ -58,7 +58,7 @@ final class TakenMilliseconds {
    */
   TakenMilliseconds(Supplier<LineParser<PointLabels>> parsers, RequestBudget budget) {
     this.parsers = parsers;
-    this.meter = new BudgetMeter(budget);
+    this.meter = new BudgetScope(budget);
     this.firstLines = new IntsByHash(budget);
     this.extraNanos = new IntsByHash(budget);
   }
@@ -126,7 +126,7 @@ final class TakenMilliseconds {
   }
 
   private long mix(long begun, byte[] bytes, int start, int end) {
-    meter.work(end - start);
+    meter.workOnBytes(end - start);
     long hash = mix(begun, end - start);
     int at = start;
     for (; at <= end - Long.BYTES; at += Long.BYTES) {

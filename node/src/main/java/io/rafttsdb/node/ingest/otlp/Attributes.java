@@ -5,10 +5,10 @@ import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
 import static io.rafttsdb.wire.WireType.TYPE_BITS;
 import static io.rafttsdb.wire.WireType.VARINT;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.protocol.otlp.Otlp;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.math.BigDecimal;
@@ -95,20 +95,20 @@ final class Attributes {
     }
   }
 
-  private final BudgetMeter meter;
+  private final BudgetScope meter;
   private final Repeats<Attribute> repeats;
   private List<Attribute> all = new ArrayList<>();
   private boolean isUtf8 = true;
 
   /** The owner releases what the attributes are charged. */
-  Attributes(BudgetMeter meter, Repeats<Attribute> repeats) {
+  Attributes(BudgetScope meter, Repeats<Attribute> repeats) {
     this.repeats = repeats;
     this.meter = meter;
   }
 
   /** Charges the next length-delimited field as a text, without reading it. */
-  static void chargeText(ProtoReader cursor, BudgetMeter meter) throws MalformedMessage {
-    meter.charge((long) TEXT_COPIES * nextLength(cursor));
+  static void chargeText(ProtoReader cursor, BudgetScope meter) throws MalformedMessage {
+    meter.fill((long) TEXT_COPIES * nextLength(cursor));
   }
 
   private static int nextLength(ProtoReader cursor) throws MalformedMessage {
@@ -156,13 +156,13 @@ final class Attributes {
     int start = field.position();
     field.moveTo(end);
     long bytes = ATTRIBUTE_BYTES + (long) TEXT_COPIES * (end - start);
-    meter.charge(bytes);
+    meter.fill(bytes);
     Attribute attribute = repeats.find(start, end);
     if (attribute == null) {
-      long mark = meter.used();
+      long mark = meter.usedBytes();
       attribute = read(new ProtoReader(field.bytes(), start, end));
       // A list or map has to be charged more each time, and other bytes have to be noticed.
-      if (meter.used() == mark && isUtf8) {
+      if (meter.usedBytes() == mark && isUtf8) {
         repeats.keep(start, end, attribute, bytes);
       }
     }
@@ -306,7 +306,7 @@ final class Attributes {
 
     private AttributeText() {}
 
-    static String of(ProtoReader message, BudgetMeter meter)
+    static String of(ProtoReader message, BudgetScope meter)
         throws MalformedMessage, CharacterCodingException {
       Object value = value(message, 0, meter);
       return switch (value) {
@@ -323,7 +323,7 @@ final class Attributes {
     }
 
     /** Returns a String, Boolean, Long, Double, List, sorted Map or null. The last field wins. */
-    private static @Nullable Object value(ProtoReader message, int depth, BudgetMeter meter)
+    private static @Nullable Object value(ProtoReader message, int depth, BudgetScope meter)
         throws MalformedMessage, CharacterCodingException {
       if (depth > DEPTH_MAX) {
         throw new MalformedMessage(
@@ -333,7 +333,7 @@ final class Attributes {
       while (message.hasMore()) {
         int tag = message.tag();
         if (depth == 0 && (tag == ARRAY || tag == MAP)) {
-          meter.charge((long) JSON_COPIES * nextLength(message));
+          meter.fill((long) JSON_COPIES * nextLength(message));
         }
         switch (tag) {
           case STRING -> value = text(message);
@@ -349,22 +349,22 @@ final class Attributes {
       return value;
     }
 
-    private static List<@Nullable Object> list(ProtoReader message, int depth, BudgetMeter meter)
+    private static List<@Nullable Object> list(ProtoReader message, int depth, BudgetScope meter)
         throws MalformedMessage, CharacterCodingException {
       List<@Nullable Object> list = new ArrayList<>();
       while (message.findField(ENTRY)) {
-        meter.charge(ELEMENT_BYTES);
+        meter.fill(ELEMENT_BYTES);
         list.add(value(message.message(), depth, meter));
       }
       return list;
     }
 
     private static Map<String, @Nullable Object> map(
-        ProtoReader message, int depth, BudgetMeter meter)
+        ProtoReader message, int depth, BudgetScope meter)
         throws MalformedMessage, CharacterCodingException {
       Map<String, @Nullable Object> sorted = new TreeMap<>();
       while (message.findField(ENTRY)) {
-        meter.charge(ELEMENT_BYTES);
+        meter.fill(ELEMENT_BYTES);
         ProtoReader entry = message.message();
         String key = "";
         Object value = null;

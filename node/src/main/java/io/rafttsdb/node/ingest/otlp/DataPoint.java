@@ -5,9 +5,9 @@ import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
 import static io.rafttsdb.wire.WireType.TYPE_BITS;
 import static io.rafttsdb.wire.WireType.VARINT;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.SampleSource;
 import io.rafttsdb.protocol.otlp.Otlp;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ProcessMark;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.wire.ProtoReader;
@@ -117,11 +117,11 @@ final class DataPoint {
     /** Memory per number: here, and in the buckets that are made of it. */
     private static final int NUMBER_BYTES = 3 * Long.BYTES;
 
-    private final BudgetMeter meter;
+    private final BudgetScope meter;
     private long[] values = new long[16];
     int count;
 
-    private Numbers(BudgetMeter meter) {
+    private Numbers(BudgetScope meter) {
       this.meter = meter;
     }
 
@@ -134,7 +134,7 @@ final class DataPoint {
 
     void add(long value) {
       if (count == values.length) {
-        meter.charge((long) NUMBER_BYTES * count);
+        meter.fill((long) NUMBER_BYTES * count);
         values = Arrays.copyOf(values, count * 2);
       }
       values[count++] = value;
@@ -149,7 +149,7 @@ final class DataPoint {
     int offset;
     final Numbers counts;
 
-    private Buckets(BudgetMeter meter) {
+    private Buckets(BudgetScope meter) {
       this.counts = new Numbers(meter);
     }
 
@@ -168,7 +168,7 @@ final class DataPoint {
     }
   }
 
-  private final BudgetMeter meter;
+  private final BudgetScope meter;
   private final Repeats<Attributes.Attribute> repeats;
   final Attributes attributes;
   final List<Exemplar> exemplars = new ArrayList<>();
@@ -196,7 +196,7 @@ final class DataPoint {
   private long sumBits;
 
   /** The meter holds the current point, and nothing else. */
-  DataPoint(BudgetMeter meter, Repeats<Attributes.Attribute> repeats) {
+  DataPoint(BudgetScope meter, Repeats<Attributes.Attribute> repeats) {
     this.repeats = repeats;
     this.meter = meter;
     this.attributes = new Attributes(meter, repeats);
@@ -209,8 +209,8 @@ final class DataPoint {
   void read(Form form, ProtoReader field) throws MalformedMessage {
     clear();
     mark = ProcessMark.NONE;
-    meter.releaseTo(0);
-    meter.work(ITEM_BYTES);
+    meter.shrinkTo(0);
+    meter.workOnBytes(ITEM_BYTES);
     ProtoReader cursor = field.message();
     while (cursor.hasMore()) {
       int tag = cursor.tag();
@@ -219,7 +219,7 @@ final class DataPoint {
       } else if (tag == form.flags) {
         flags = cursor.varint();
       } else if (tag == form.exemplar) {
-        meter.charge(ITEM_BYTES);
+        meter.fill(ITEM_BYTES);
         exemplars.add(Exemplar.read(cursor, meter, repeats));
       } else if (tag == START) {
         startNanos = cursor.fixed64();
@@ -343,7 +343,7 @@ final class DataPoint {
         default -> cursor.skip(field);
       }
     }
-    meter.charge(ITEM_BYTES);
+    meter.fill(ITEM_BYTES);
     quantiles.add(new Quantile(quantileBits, bits));
   }
 
@@ -440,7 +440,7 @@ final class DataPoint {
         Otlp.Exemplar.FILTERED_ATTRIBUTES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
 
     static Exemplar read(
-        ProtoReader field, BudgetMeter meter, Repeats<Attributes.Attribute> repeats)
+        ProtoReader field, BudgetScope meter, Repeats<Attributes.Attribute> repeats)
         throws MalformedMessage {
       ProtoReader cursor = field.message();
       Attributes attributes = new Attributes(meter, repeats);
@@ -473,7 +473,7 @@ final class DataPoint {
     }
 
     /** The id in hexadecimal; empty if it is all zeros. */
-    private static String id(ProtoReader cursor, BudgetMeter meter) throws MalformedMessage {
+    private static String id(ProtoReader cursor, BudgetScope meter) throws MalformedMessage {
       Attributes.chargeText(cursor, meter);
       byte[] id = cursor.blob();
       boolean isEmpty = true;

@@ -13,10 +13,10 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import io.rafttsdb.node.ingest.BadRequest;
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.text.DecimalReader;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.protocol.otlp.Otlp;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoWriter;
 import java.io.FilterInputStream;
@@ -76,11 +76,11 @@ final class JsonRequest {
   private final ProtoWriter out;
 
   private final ChargingInput input;
-  private final BudgetMeter names;
+  private final BudgetScope names;
   private final byte[] ascii = new byte[ASCII_MAX];
   private final DecimalReader decimals = new DecimalReader();
 
-  private JsonRequest(JsonParser in, ProtoWriter out, ChargingInput input, BudgetMeter names) {
+  private JsonRequest(JsonParser in, ProtoWriter out, ChargingInput input, BudgetScope names) {
     this.in = in;
     this.out = out;
     this.input = input;
@@ -90,9 +90,9 @@ final class JsonRequest {
   /** {@code bytesMax} limits both the JSON and the resulting protobuf, which stays charged. */
   static ProtoWriter read(InputStream json, int bytesMax, RequestBudget budget)
       throws BadRequest, IOException {
-    ProtoWriter out = new ProtoWriter(bytesMax, BudgetMeter.growthOf(budget));
-    ChargingInput input = new ChargingInput(json, new BudgetMeter(budget));
-    BudgetMeter names = new BudgetMeter(budget);
+    ProtoWriter out = new ProtoWriter(bytesMax, BudgetScope.growthOf(budget));
+    ChargingInput input = new ChargingInput(json, new BudgetScope(budget));
+    BudgetScope names = new BudgetScope(budget);
     // Given bytes, Jackson would guess their encoding.
     try (JsonParser parser =
         factory(bytesMax).createParser(TextInput.reader(TextInput.of(input, null)))) {
@@ -120,17 +120,17 @@ final class JsonRequest {
     } catch (TextInput.UnreadableText e) {
       throw BadRequest.malformed("expected OTLP in JSON, found an error in " + e.getMessage());
     } finally {
-      input.meter.releaseAll();
-      names.releaseAll();
+      input.meter.close();
+      names.close();
     }
   }
 
   /** Charges a text while the parser reads it, since its length is not known before. */
   private static final class ChargingInput extends FilterInputStream {
-    final BudgetMeter meter;
+    final BudgetScope meter;
     boolean isInText;
 
-    ChargingInput(InputStream json, BudgetMeter meter) {
+    ChargingInput(InputStream json, BudgetScope meter) {
       super(json);
       this.meter = meter;
     }
@@ -138,8 +138,8 @@ final class JsonRequest {
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
       int read = super.read(bytes, offset, length);
-      meter.work(Math.max(0, read));
-      meter.charge(isInText ? (long) TOKEN_COPIES * Math.max(0, read) : 0);
+      meter.workOnBytes(Math.max(0, read));
+      meter.fill(isInText ? (long) TOKEN_COPIES * Math.max(0, read) : 0);
       return read;
     }
   }
@@ -215,7 +215,7 @@ final class JsonRequest {
 
   private void chargeName() throws IOException {
     int length = in.currentName().length();
-    names.charge(length > NAME_CHARACTERS_FREE ? 3L * length : 0);
+    names.fill(length > NAME_CHARACTERS_FREE ? 3L * length : 0);
   }
 
   private void skipValue() throws IOException {
@@ -231,7 +231,7 @@ final class JsonRequest {
   }
 
   private void value(Field field) throws BadRequest, IOException {
-    input.meter.releaseTo(0);
+    input.meter.shrinkTo(0);
     switch (field.type()) {
       case Message message -> {
         expect(JsonToken.START_OBJECT, "an object");

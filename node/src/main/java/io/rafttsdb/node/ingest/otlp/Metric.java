@@ -3,9 +3,9 @@ package io.rafttsdb.node.ingest.otlp;
 import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
 import static io.rafttsdb.wire.WireType.TYPE_BITS;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.otlp.MetricName.Kind;
 import io.rafttsdb.protocol.otlp.Otlp;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -61,7 +61,7 @@ final class Metric {
   record Texts(String name, String description, String unit, int wrongTag) {
 
     /** Skips all other fields. The texts stay charged. */
-    static Texts read(ProtoReader cursor, BudgetMeter meter) throws MalformedMessage {
+    static Texts read(ProtoReader cursor, BudgetScope meter) throws MalformedMessage {
       String name = "";
       String description = "";
       String unit = "";
@@ -87,7 +87,7 @@ final class Metric {
       return new Texts(name, description, unit, wrongTag);
     }
 
-    private static String text(ProtoReader cursor, BudgetMeter meter)
+    private static String text(ProtoReader cursor, BudgetScope meter)
         throws MalformedMessage, CharacterCodingException {
       Attributes.chargeText(cursor, meter);
       return Attributes.text(cursor);
@@ -106,9 +106,8 @@ final class Metric {
   private final byte[] @Nullable [] nameLabels = new byte[Part.PARTS][];
 
   /** The texts are charged already, and what is made of them stays charged too. */
-  Metric(Texts sent, Kind kind, BudgetMeter meter) {
-    meter.charge(
-        METRIC_BYTES + MetricName.wordsBytes(sent.name) + MetricName.wordsBytes(sent.unit));
+  Metric(Texts sent, Kind kind, BudgetScope meter) {
+    meter.fill(METRIC_BYTES + MetricName.wordsBytes(sent.name) + MetricName.wordsBytes(sent.unit));
     this.name = MetricName.of(sent.name, sent.unit, kind);
     this.sent = sent;
     this.kind = kind;

@@ -6,7 +6,6 @@ import static io.rafttsdb.wire.WireType.VARINT;
 
 import io.rafttsdb.node.http.WriteWarning;
 import io.rafttsdb.node.ingest.BadItem;
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.DeltaSums;
 import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.Refusals;
@@ -15,6 +14,7 @@ import io.rafttsdb.node.settings.DistinctSources;
 import io.rafttsdb.node.settings.ProtocolSettings;
 import io.rafttsdb.protocol.otlp.Otlp;
 import io.rafttsdb.storage.api.Refusal;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Temporality;
@@ -112,7 +112,7 @@ final class OtlpTranscoder {
   private final Attributes resource;
 
   /** Holds the current resource and metric. */
-  private final BudgetMeter meter;
+  private final BudgetScope meter;
 
   private final Scope scope;
   private final ResourceLabels inherited;
@@ -154,14 +154,14 @@ final class OtlpTranscoder {
     this.deltas = new DeltaSums(sink, budget);
     this.series = new SeriesWriter(deltas, refusals, budget);
     this.added = new SeriesWriter(added, new Refusals(), budget);
-    this.targetInfo = new TargetInfoSeries(this.added, new BudgetMeter(budget));
-    this.attributes = new Repeats<>(new BudgetMeter(budget));
-    this.metrics = new Repeats<>(new BudgetMeter(budget));
-    this.point = new DataPoint(new BudgetMeter(budget), attributes);
+    this.targetInfo = new TargetInfoSeries(this.added, new BudgetScope(budget));
+    this.attributes = new Repeats<>(new BudgetScope(budget));
+    this.metrics = new Repeats<>(new BudgetScope(budget));
+    this.point = new DataPoint(new BudgetScope(budget), attributes);
     this.pointLabels = new PointLabels(budget);
     this.ofOthers = new Inheritance(budget);
     this.ofDeltas = new Inheritance(budget);
-    this.meter = new BudgetMeter(budget);
+    this.meter = new BudgetScope(budget);
     this.inherited = new ResourceLabels(settings);
     this.resource = new Attributes(meter, attributes);
     this.earlier = new ResourceLabels(Objects.requireNonNullElse(settings.earlier(), settings));
@@ -218,8 +218,8 @@ final class OtlpTranscoder {
   private void resourceMetrics(ProtoReader cursor)
       throws MalformedMessage, MessageSink.Stopped, InterruptedException {
     resource.clear();
-    meter.releaseTo(0);
-    meter.work(ITEM_WORK);
+    meter.shrinkTo(0);
+    meter.workOnBytes(ITEM_WORK);
     earliestNanos = Long.MAX_VALUE;
     latestNanos = 0;
     int start = cursor.position();
@@ -260,18 +260,18 @@ final class OtlpTranscoder {
 
   private void scopeMetrics(ProtoReader cursor)
       throws MalformedMessage, MessageSink.Stopped, InterruptedException {
-    long ofResource = meter.used();
-    meter.work(ITEM_WORK);
+    long ofResource = meter.usedBytes();
+    meter.workOnBytes(ITEM_WORK);
     scope.readFrom(cursor);
     ofOthers.naming = null;
     ofDeltas.naming = null;
     while (cursor.findField(METRIC)) {
-      long mark = meter.used();
-      meter.work(ITEM_WORK);
+      long mark = meter.usedBytes();
+      meter.workOnBytes(ITEM_WORK);
       metric(cursor.message());
-      meter.releaseTo(mark);
+      meter.shrinkTo(mark);
     }
-    meter.releaseTo(ofResource);
+    meter.shrinkTo(ofResource);
   }
 
   /** What gives the current point its labels. */
@@ -426,7 +426,7 @@ final class OtlpTranscoder {
     if (isUtf8
         && inheritance.isPlain(naming)
         && pointLabels.merge(metric.kind, inheritance.labels, point)) {
-      meter.work(pointLabels.length());
+      meter.workOnBytes(pointLabels.length());
       labels = inheritance.labels.labels();
     } else {
       labels = labels(naming);
@@ -556,7 +556,7 @@ final class OtlpTranscoder {
   }
 
   private Map<String, String> withInherited(Map<String, String> labels, ResourceLabels naming) {
-    meter.work((long) ITEM_WORK * (naming.promotedCount() + scope.labels().size()));
+    meter.workOnBytes((long) ITEM_WORK * (naming.promotedCount() + scope.labels().size()));
     naming.addTo(labels, scope);
     return labels;
   }

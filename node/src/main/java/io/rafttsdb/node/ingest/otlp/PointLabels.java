@@ -2,10 +2,10 @@ package io.rafttsdb.node.ingest.otlp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.otlp.Attributes.Attribute;
 import io.rafttsdb.node.ingest.otlp.MetricName.Kind;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Temporality;
@@ -84,7 +84,7 @@ final class PointLabels {
   }
 
   private static ProtoWriter newWriter(RequestBudget budget) {
-    return new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, BudgetMeter.growthOf(budget));
+    return new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, BudgetScope.growthOf(budget));
   }
 
   static byte[] encode(String name, String value) {

@@ -1,6 +1,6 @@
 package io.rafttsdb.node.ingest.otlp;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
+import io.rafttsdb.storage.model.BudgetScope;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -34,13 +34,13 @@ final class Repeats<T> {
 
   private record Entry<T>(int hash, int start, int end, T value) {}
 
-  private final BudgetMeter meter;
+  private final BudgetScope meter;
   private byte[] request = {};
   private @Nullable Entry<T>[] slots = newSlots(SLOTS_MIN);
   private int count;
 
   /** The meter holds what is kept, and nothing else. */
-  Repeats(BudgetMeter meter) {
+  Repeats(BudgetScope meter) {
     this.meter = meter;
   }
 
@@ -53,8 +53,8 @@ final class Repeats<T> {
   void moveTo(byte[] bytes, int length) {
     int size =
         Integer.highestOneBit(Math.clamp(length / REQUEST_BYTES_PER_SLOT, SLOTS_MIN, SLOTS_MAX));
-    meter.releaseTo(0);
-    meter.charge((long) Long.BYTES * size);
+    meter.shrinkTo(0);
+    meter.fill((long) Long.BYTES * size);
     request = bytes;
     slots = newSlots(size);
     count = 0;
@@ -84,16 +84,16 @@ final class Repeats<T> {
     if (end - start > PART_BYTES_MAX) {
       return;
     }
-    if (count == slots.length / 2 || meter.used() + valueBytes > BYTES_MAX) {
+    if (count == slots.length / 2 || meter.usedBytes() + valueBytes > BYTES_MAX) {
       Arrays.fill(slots, null);
       count = 0;
-      meter.releaseTo((long) Long.BYTES * slots.length);
+      meter.shrinkTo((long) Long.BYTES * slots.length);
     }
     int hash = hash(start, end);
     for (int i = 0; i < PROBES_MAX; i++) {
       int slot = (hash + i) & (slots.length - 1);
       if (slots[slot] == null) {
-        meter.charge(valueBytes);
+        meter.fill(valueBytes);
         slots[slot] = new Entry<>(hash, start, end, value);
         count++;
         return;

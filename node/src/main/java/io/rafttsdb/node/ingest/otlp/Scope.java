@@ -3,8 +3,8 @@ package io.rafttsdb.node.ingest.otlp;
 import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
 import static io.rafttsdb.wire.WireType.TYPE_BITS;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.protocol.otlp.Otlp;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.Map;
@@ -29,13 +29,13 @@ final class Scope {
   /** As in Prometheus, an attribute can't take the label of one of the scope's own fields. */
   private static final Set<String> RESERVED = Set.of("", "name", "version", "schema_url");
 
-  private final BudgetMeter meter;
+  private final BudgetScope meter;
   private final Attributes attributes;
   private final Map<String, String> labels = new TreeMap<>();
   private long hash;
 
   /** The owner releases what the scope is charged. */
-  Scope(BudgetMeter meter, Repeats<Attributes.Attribute> repeats) {
+  Scope(BudgetScope meter, Repeats<Attributes.Attribute> repeats) {
     this.meter = meter;
     this.attributes = new Attributes(meter, repeats);
   }

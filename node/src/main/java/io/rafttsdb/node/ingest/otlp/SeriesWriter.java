@@ -1,11 +1,11 @@
 package io.rafttsdb.node.ingest.otlp;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.otlp.DataPoint.Exemplar;
 import io.rafttsdb.node.ingest.otlp.Metric.Part;
 import io.rafttsdb.promql.ast.NumberText;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.ProcessMark;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -62,16 +62,16 @@ final class SeriesWriter {
   private final Map<String, Metric> described = new HashMap<>();
 
   /** Holds {@link #described}. */
-  private final BudgetMeter meter;
+  private final BudgetScope meter;
 
   private long sampleCount;
 
   SeriesWriter(MessageSink sink, Refusals refusals, RequestBudget budget) {
     this.out = sink.builder(budget);
-    this.histogram = new ProtoWriter(HISTOGRAM_BYTES_MAX, BudgetMeter.growthOf(budget));
+    this.histogram = new ProtoWriter(HISTOGRAM_BYTES_MAX, BudgetScope.growthOf(budget));
     this.boundLabels = new NumberLabels(PointLabels.BOUND, budget);
     this.quantileLabels = new NumberLabels(PointLabels.QUANTILE, budget);
-    this.meter = new BudgetMeter(budget);
+    this.meter = new BudgetScope(budget);
     this.sink = sink;
     this.refusals = refusals;
   }
@@ -84,16 +84,16 @@ final class SeriesWriter {
     }
     out.metadata(
         metric.kind.type().number(), metric.name, metric.sent.description(), metric.sent.unit());
-    if (meter.used() > DESCRIBED_BYTES_MAX) {
+    if (meter.usedBytes() > DESCRIBED_BYTES_MAX) {
       forgetMetadata();
     }
-    meter.charge(metric.bytes());
+    meter.fill(metric.bytes());
     described.put(metric.name, metric);
   }
 
   private void forgetMetadata() {
     described.clear();
-    meter.releaseTo(0);
+    meter.shrinkTo(0);
   }
 
   void point(Metric metric, PointLabels labels, DataPoint point)
@@ -336,12 +336,12 @@ final class SeriesWriter {
     private static final int ENTRY_BYTES = 96;
 
     private final String name;
-    private final BudgetMeter meter;
+    private final BudgetScope meter;
     private final Map<Long, byte[]> byBits = new HashMap<>();
 
     NumberLabels(String name, RequestBudget budget) {
       this.name = name;
-      this.meter = new BudgetMeter(budget);
+      this.meter = new BudgetScope(budget);
     }
 
     byte[] of(long bits) {
@@ -349,10 +349,10 @@ final class SeriesWriter {
       if (label == null) {
         if (byBits.size() == COUNT_MAX) {
           byBits.clear();
-          meter.releaseTo(0);
+          meter.shrinkTo(0);
         }
         label = PointLabels.encode(name, NumberText.plain(Double.longBitsToDouble(bits)));
-        meter.charge((long) ENTRY_BYTES + label.length);
+        meter.fill((long) ENTRY_BYTES + label.length);
         byBits.put(bits, label);
       }
       return label;

@@ -2,8 +2,8 @@ package io.rafttsdb.node.ingest.otlp;
 
 import static io.rafttsdb.node.ingest.otlp.OtlpTranscoder.NANOS_PER_MS;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.MessageSink;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -51,7 +51,7 @@ final class TargetInfoSeries {
   }
 
   private final SeriesWriter series;
-  private final BudgetMeter meter;
+  private final BudgetScope meter;
 
   /** By their encoded labels. */
   private final Map<ByteBuffer, List<Times>> resources = new LinkedHashMap<>();
@@ -62,7 +62,7 @@ final class TargetInfoSeries {
   private long timesCount;
   private long stepsCount;
 
-  TargetInfoSeries(SeriesWriter series, BudgetMeter meter) {
+  TargetInfoSeries(SeriesWriter series, BudgetScope meter) {
     this.series = series;
     this.meter = meter;
   }
@@ -73,7 +73,7 @@ final class TargetInfoSeries {
   }
 
   boolean isFull() {
-    return meter.used() > HELD_BYTES_MAX;
+    return meter.usedBytes() > HELD_BYTES_MAX;
   }
 
   /** Returns the name of a label that is not UTF-8, if the series is left out for it. */
@@ -95,7 +95,7 @@ final class TargetInfoSeries {
         return wrong;
       }
       byte[] encoded = series.written(labels); // covered by the resource's charge until here
-      meter.charge((long) RESOURCE_BYTES + encoded.length);
+      meter.fill((long) RESOURCE_BYTES + encoded.length);
       Times times = new Times(earliestNanos, latestNanos);
       resources.computeIfAbsent(ByteBuffer.wrap(encoded), _ -> new ArrayList<>()).add(times);
       timesCount++;
@@ -129,6 +129,6 @@ final class TargetInfoSeries {
     }
     resources.clear();
     stepsCount = 0;
-    meter.releaseTo(0);
+    meter.shrinkTo(0);
   }
 }

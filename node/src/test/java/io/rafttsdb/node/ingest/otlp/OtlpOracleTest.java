@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.settings.ProtocolSettings;
 import io.rafttsdb.protocol.otlp.Otlp;
 import io.rafttsdb.protocol.prometheus.RemoteWrite;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
 import java.io.ByteArrayOutputStream;
@@ -27,8 +27,8 @@ final class OtlpOracleTest {
   private static final long NOW_MS = 1_700_000_000_000L;
 
   private final SplittableRandom random = new SplittableRandom(1);
-  private final Repeats<Attributes.Attribute> attributes = new Repeats<>(BudgetMeter.unlimited());
-  private final DataPoint point = new DataPoint(BudgetMeter.unlimited(), attributes);
+  private final Repeats<Attributes.Attribute> attributes = new Repeats<>(BudgetScope.unlimited());
+  private final DataPoint point = new DataPoint(BudgetScope.unlimited(), attributes);
 
   @Test
   void gaugesBecomeSeries() throws Exception {

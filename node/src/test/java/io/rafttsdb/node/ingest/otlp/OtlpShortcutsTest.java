@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.CountingBudget;
 import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.MessageText;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.settings.ProtocolSettings;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.WriteMessage;
@@ -106,7 +106,7 @@ final class OtlpShortcutsTest {
     for (int i = 0; i < request.length; i++) {
       request[i] = (byte) random.nextInt('a', 'c');
     }
-    Repeats<String> repeats = new Repeats<>(new BudgetMeter(new CountingBudget(1 << 20)));
+    Repeats<String> repeats = new Repeats<>(new BudgetScope(new CountingBudget(1 << 20)));
     repeats.moveTo(request, request.length);
     int found = 0;
     for (int i = 0; i < 20_000; i++) {
