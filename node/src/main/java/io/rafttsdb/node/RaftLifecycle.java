@@ -39,6 +39,7 @@ import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -174,11 +175,21 @@ final class RaftLifecycle implements AutoCloseable {
     }
     table.waiting("loading the newest snapshot");
     try (HeapWatchdog _ = watchHeap()) {
-      RaftNode started = RaftNode.start(checked.shards(), ulids, fatal, tls);
+      Semaphore placementChanges = new Semaphore(0);
+      RaftNode started =
+          RaftNode.start(
+              checked.shards(), ulids, fatal, tls, isShortOfCpu, placementChanges::release);
       ReplicaKeeper startedKeeper =
           new ReplicaKeeper(
-              started, table, setups, checked.directories(), reports, starts::beat, fatal);
-      started.watchCpu(isShortOfCpu);
+              started,
+              placementChanges,
+              table,
+              setups,
+              checked.directories(),
+              reports,
+              starts::beat,
+              fatal);
+
       serve(started, startedKeeper);
       Runnable everySecond =
           () -> {

@@ -31,7 +31,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -65,9 +64,9 @@ public final class RaftNode implements AutoCloseable {
   private final RaftServer server;
   final ReadRounds readRounds;
   final FirstElections firstElections;
-  volatile BooleanSupplier isShortOfCpu = () -> false;
+  final BooleanSupplier isShortOfCpu;
   private final Map<Integer, ShardReplica> shards = new ConcurrentSkipListMap<>();
-  private final PlacementListeners placementListeners;
+  private final Runnable onPlacementChange;
 
   // guarded by this
   private @Nullable Rounds settings;
@@ -78,9 +77,11 @@ public final class RaftNode implements AutoCloseable {
       UlidSource names,
       FatalHandler fatal,
       @Nullable RaftTls tls,
-      PlacementListeners placementListeners)
+      BooleanSupplier isShortOfCpu,
+      Runnable onPlacementChange)
       throws IOException {
-    this.placementListeners = placementListeners;
+    this.isShortOfCpu = isShortOfCpu;
+    this.onPlacementChange = onPlacementChange;
     this.names = names;
     this.fatal = fatal;
     this.threads = new RatisThreads(fatal::fatal);
@@ -102,7 +103,7 @@ public final class RaftNode implements AutoCloseable {
     threads.watch(server);
     this.tlsGeneration = tls == null ? () -> 0 : tls.generation();
     this.firstElections = new FirstElections(server.getProperties());
-    this.readRounds = new ReadRounds(server, tlsGeneration, () -> isShortOfCpu.getAsBoolean());
+    this.readRounds = new ReadRounds(server, tlsGeneration, isShortOfCpu);
   }
 
   /** Refuses a version of Ratis that does not fit. Call it before changing the data directory. */
@@ -127,21 +128,29 @@ public final class RaftNode implements AutoCloseable {
    * @param names generates block ULIDs while this node leads
    * @param fatal called once if the replicas must not continue; they are not closed then
    * @param tls mutual TLS between the nodes; null for no authentication
+   * @param isShortOfCpu while it is true, reads wait longer
+   * @param onPlacementChange runs on an apply thread when the placement table or a seal may have
+   *     changed
    * @throws DirectoryRefused if an operator must intervene
    */
   public static RaftNode start(
-      List<StartupCheck> checked, UlidSource names, FatalHandler fatal, @Nullable RaftTls tls)
+      List<StartupCheck> checked,
+      UlidSource names,
+      FatalHandler fatal,
+      @Nullable RaftTls tls,
+      BooleanSupplier isShortOfCpu,
+      Runnable onPlacementChange)
       throws IOException, DirectoryRefused {
     List<ReplicaSetup> setups = checked.stream().map(shard -> shard.setup).toList();
     requireOneNode(setups);
     FatalHandler once = once(fatal);
-    PlacementListeners listeners = new PlacementListeners();
+
     List<LoadedReplica> loaded = new ArrayList<>();
     try {
       for (StartupCheck shard : checked) {
-        loaded.add(new LoadedReplica(shard, null, names, once, listeners::changed));
+        loaded.add(new LoadedReplica(shard, null, names, once, onPlacementChange));
       }
-      RaftNode node = new RaftNode(loaded, names, once, tls, listeners);
+      RaftNode node = new RaftNode(loaded, names, once, tls, isShortOfCpu, onPlacementChange);
       node.startFirst(loaded);
       return node;
     } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
@@ -235,19 +244,6 @@ public final class RaftNode implements AutoCloseable {
     return SETTINGS_PAUSE;
   }
 
-  /** Sets the gauge that tells whether this process is short of CPU. Reads then wait longer. */
-  public void watchCpu(BooleanSupplier gauge) {
-    isShortOfCpu = gauge;
-  }
-
-  /**
-   * Adds a listener that runs on an apply thread when the placement table or a seal may have
-   * changed.
-   */
-  public void watchPlacement(Runnable onChange) {
-    placementListeners.add(onChange);
-  }
-
   /**
    * Loads more replicas in parallel, and starts them beside those that run.
    *
@@ -296,7 +292,7 @@ public final class RaftNode implements AutoCloseable {
         () -> {
           try {
             return new LoadedReplica(
-                StartupCheck.of(setup), forked, names, fatal, placementListeners::changed);
+                StartupCheck.of(setup), forked, names, fatal, onPlacementChange);
           } catch (IOException | DirectoryRefused e) {
             throw new CompletionException(e);
           }
@@ -331,19 +327,6 @@ public final class RaftNode implements AutoCloseable {
     } finally {
       divideLimits();
       replica.finishStop(isClean);
-    }
-  }
-
-  /** Created before the node, since the first replicas are loaded before it. */
-  private static final class PlacementListeners {
-    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-
-    void add(Runnable listener) {
-      listeners.add(listener);
-    }
-
-    void changed() {
-      listeners.forEach(Runnable::run);
     }
   }
 

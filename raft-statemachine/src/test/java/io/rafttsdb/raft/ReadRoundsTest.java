@@ -132,7 +132,7 @@ class ReadRoundsTest {
   private static void holdApply(
       TestCluster cluster, ShardReplica follower, CompletableFuture<Boolean> until)
       throws Exception {
-    cluster.nodes.get(follower.self()).watchPlacement(until::join);
+    cluster.onPlacementChange.put(follower.self(), until::join);
     Transaction.Change change = new Transaction.Change(KeyValue.PLACEMENT_KEY, "table");
     var _ =
         cluster

@@ -225,7 +225,9 @@ class ShardsTest {
             StartupCheck.all(setups),
             new UlidSource(InstantSource.system(), new SecureRandom(), () -> true),
             (reason, cause) -> failures.add(reason + ": " + cause),
-            null));
+            null,
+            () -> false,
+            () -> {}));
   }
 
   private ShardReplica running(Member member, int shard) throws IOException {

@@ -73,6 +73,9 @@ final class TestCluster implements AutoCloseable {
   volatile boolean withholdDigests;
   volatile boolean isShortOfCpu;
 
+  /** What the apply thread of a node does after a change of the placement table. */
+  final Map<Member, Runnable> onPlacementChange = new ConcurrentHashMap<>();
+
   /** The node that each member was last started as. */
   final Map<Member, RaftNode> nodes = new ConcurrentHashMap<>();
 
@@ -176,8 +179,9 @@ final class TestCluster implements AutoCloseable {
             List.of(StartupCheck.of(setup(i))),
             names(),
             (reason, cause) -> failures.add(reason + ": " + cause),
-            null);
-    node.watchCpu(() -> isShortOfCpu);
+            null,
+            () -> isShortOfCpu,
+            () -> onPlacementChange.getOrDefault(members.get(i), () -> {}).run());
     ShardReplica replica = node.shards().getFirst();
     nodes.put(replica.self(), node);
     replicas[i] = replica;

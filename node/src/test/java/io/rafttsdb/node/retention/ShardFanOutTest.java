@@ -208,6 +208,8 @@ final class ShardFanOutTest {
         (reason, cause) -> {
           throw new AssertionError(reason, cause);
         },
-        null);
+        null,
+        () -> false,
+        () -> {});
   }
 }

@@ -123,7 +123,9 @@ final class ShardLeadersTest {
         (reason, cause) -> {
           throw new AssertionError(reason, cause);
         },
-        null);
+        null,
+        () -> false,
+        () -> {});
   }
 
   @BeforeEach

@@ -49,7 +49,7 @@ public final class ReplicaKeeper implements AutoCloseable {
   private final ReplicaReports reports;
   private final Runnable afterNewReplica;
   private final Thread thread;
-  private final Semaphore woken = new Semaphore(0);
+  private final Semaphore woken;
 
   private volatile boolean closed;
 
@@ -63,9 +63,15 @@ public final class ReplicaKeeper implements AutoCloseable {
   /** The newest table that was acted on. Shard 0 replays older ones after a restart. */
   private @Nullable Placement placement;
 
-  /** Calls {@code afterNewReplica} when the node has recorded that it runs another shard. */
+  /**
+   * The keeper has no thread until {@link #start}.
+   *
+   * @param woken gets a permit whenever the placement table or a seal may have changed
+   * @param afterNewReplica runs when the node has recorded that it runs another shard
+   */
   public ReplicaKeeper(
       RaftNode raft,
+      Semaphore woken,
       ShardTable table,
       ReplicaSetups setups,
       ReplicaDirectories directories,
@@ -73,6 +79,7 @@ public final class ReplicaKeeper implements AutoCloseable {
       Runnable afterNewReplica,
       FatalHandler fatal) {
     this.raft = raft;
+    this.woken = woken;
     this.table = table;
     this.setups = setups;
     this.directories = directories;
@@ -95,7 +102,7 @@ public final class ReplicaKeeper implements AutoCloseable {
     runningShards().forEach(directories::notePresent);
     report();
     serve(raft.shards());
-    raft.watchPlacement(woken::release);
+
     thread.start();
   }
 
@@ -181,7 +188,10 @@ public final class ReplicaKeeper implements AutoCloseable {
     return placement == null ? KeyValue.ABSENT : placement.revision();
   }
 
-  /** Empty also for a node that was removed from the cluster, which keeps its files. */
+  /**
+   * Reads the table linearizably. Empty if that fails, or if this node has left the cluster, since
+   * it then keeps its files.
+   */
   private Optional<ShardMap> confirmedTable() throws InterruptedException {
     try {
       return Optional.of(table.confirmed(CONFIRM_LIMIT))
@@ -256,7 +266,7 @@ public final class ReplicaKeeper implements AutoCloseable {
     if (replica.isReplaced()) {
       return Optional.of("restarting to load a snapshot from the other members");
     }
-    // During a change of members it would only wait again, and miss votes and entries meanwhile.
+    // The members must be settled, or the replica would only wait again after its restart.
     if (replica.isWaitingToBegin()
         && replica.membership().present().settled()
         && replica.membership().present().contains(replica.self().id())) {
