@@ -65,7 +65,10 @@ public record GroupGoal(
     return new GroupGoal(row.wanted(), List.of(), List.of(), former(home, group), false);
   }
 
-  /** A node has left the cluster only if it had no last copy in any shard, or by force. */
+  /**
+   * The nodes of the group that have left the cluster. Their blocks may be given up, since a node
+   * leaves only if it has no last copy in any shard, or by force.
+   */
   private static List<String> former(Membership home, GroupView group) {
     return only(both(group.voters(), group.listeners()), node -> !home.contains(node));
   }
@@ -112,13 +115,14 @@ public record GroupGoal(
   }
 
   /**
-   * In order of urgency. New listeners come last, since that change lasts as long as their
-   * download.
+   * The changes that lead towards the goal, the most urgent first. Adding listeners comes last,
+   * since that change lasts as long as their download.
    */
   private List<Change> changes(GroupView group) {
     List<Change> changes = new ArrayList<>();
     for (String node : group.listeners()) {
-      // A replaced listener goes as its successor comes, so that the name is a member throughout.
+      // One change swaps a replaced listener for its successor, so that the name is always a
+      // member.
       boolean stays =
           voters.contains(node)
               || listeners.contains(node)
@@ -139,9 +143,9 @@ public record GroupGoal(
   }
 
   /**
-   * Nobody leaves before all successors are ready, or its own next incarnation votes. Then a voter
-   * that is down goes before the promotion, since it would only raise the majority, and one that
-   * runs goes after it.
+   * Invariant: a voter is removed only once every new voter has the data, or once its own next
+   * incarnation votes. A voter that is down is removed before the promotion, since it would only
+   * make the majority larger. One that runs is removed after it.
    */
   private List<Change> voterChanges(GroupView group) {
     List<String> ready = ready(group);

@@ -81,7 +81,7 @@ public record GroupView(
     return blocksOnlyOn(node, copies.keySet());
   }
 
-  /** The same, where only the copies of these nodes count. */
+  /** The blocks that this node may have, and that none of these other nodes is known to have. */
   List<String> blocksOnlyOn(String node, Collection<String> among) {
     return blocks.stream()
         .filter(block -> mayHave(node, block) && !isElsewhere(node, block, among))

@@ -62,12 +62,14 @@ public final class Planner {
         .forEach(id -> nodes.put(id, new NodeLoad(id, survey)));
   }
 
-  /** The next table; equal to the present one if there is nothing to do now. */
+  /** Returns the next table, which equals the present one if there is nothing to do now. */
   public static Placement next(Survey survey) {
     return survey.members().settled() ? new Planner(survey).plan() : survey.table();
   }
 
-  /** What keeps a node from taking a copy. Where shards differ, the later one counts. */
+  /**
+   * What keeps a node from taking a copy. If the reasons differ by shard, the last of these counts.
+   */
   public enum Lack {
     NOTHING,
     /** Room in its Head, or for one more replica. */
@@ -134,7 +136,10 @@ public final class Planner {
         .toList();
   }
 
-  /** A move ends by deleting a working copy, which a shard that lacks one can't spare. */
+  /**
+   * The resting rows that have all their copies. Only these may move, since a move ends by deleting
+   * a working copy.
+   */
   private List<ShardRow> completeRows() {
     return restingRows().stream().filter(row -> !lacksCopy(row)).toList();
   }

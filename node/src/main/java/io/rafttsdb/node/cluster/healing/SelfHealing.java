@@ -73,12 +73,12 @@ public final class SelfHealing implements MetricSource {
   private volatile Deadline roomMeasured = Deadline.after(Duration.ZERO);
 
   // guarded by this
-  private @Nullable Plea plea;
+  private @Nullable DamageClaim claim;
   private @Nullable HealingOrder order;
   private long changedNanos = System.nanoTime();
 
   /** Damage that the leader is shown, with the identity under which it was found. */
-  private record Plea(Identity identity, Owner owner, Damage damage) {}
+  private record DamageClaim(Identity identity, Owner owner, Damage damage) {}
 
   public SelfHealing(
       NodeConfig config,
@@ -125,7 +125,10 @@ public final class SelfHealing implements MetricSource {
     return aside.exists() || !roomMeasured.isOver();
   }
 
-  /** None beside local backups, whose links would keep the old blocks on the disk. */
+  /**
+   * The shards whose old files leave no room for their new ones. None counts while there are local
+   * backups, whose hard links would keep the old blocks on the disk.
+   */
   private List<Integer> inTheWay(ShardMap shards) {
     return shards.localReplicas().stream()
         .map(ShardReplica::shard)
@@ -147,8 +150,8 @@ public final class SelfHealing implements MetricSource {
 
   private synchronized HealingReport report() {
     Identity identity = bootstrap.identity();
-    if (plea != null && plea.identity.equals(identity)) {
-      return report(State.DAMAGED, plea.owner, plea.damage);
+    if (claim != null && claim.identity.equals(identity)) {
+      return report(State.DAMAGED, claim.owner, claim.damage);
     }
     ShardMap shards = table.current();
     if (identity instanceof Identity.Joined joined && !shards.isEmpty()) {
@@ -188,7 +191,7 @@ public final class SelfHealing implements MetricSource {
   }
 
   /** A leader of 0.4.0 orders the deletion at once, whatever the files have. */
-  private boolean isRash(HealingOrder next) {
+  private boolean isPremature(HealingOrder next) {
     if (next.action() != Action.DELETE_OLD_FILES || next.judgedHistory() || isShortOfRoom()) {
       return false;
     }
@@ -203,7 +206,7 @@ public final class SelfHealing implements MetricSource {
     if (next.ticket() - changedNanos < 0 || ageNanos < 0 || ageNanos > ORDER_AGE_MAX.toNanos()) {
       return HttpReply.text(409, "the order answers an outdated report");
     }
-    if (isRash(next)) {
+    if (isPremature(next)) {
       return HttpReply.text(200, "ignored until the leader is upgraded");
     }
     if (!isOrdered()) {
@@ -216,15 +219,15 @@ public final class SelfHealing implements MetricSource {
   }
 
   /** Once an order to set files aside has come, it stands. */
-  private synchronized void show(@Nullable Plea next) {
-    if (!isOrdered() && !Objects.equals(plea, next)) {
+  private synchronized void show(@Nullable DamageClaim next) {
+    if (!isOrdered() && !Objects.equals(claim, next)) {
       reset();
-      plea = next;
+      claim = next;
     }
   }
 
   private synchronized void reset() {
-    plea = null;
+    claim = null;
     order = null;
     changedNanos = System.nanoTime();
   }
@@ -235,15 +238,15 @@ public final class SelfHealing implements MetricSource {
 
   /** Whether the node has to stop Raft, and call {@link #setAside}. */
   public synchronized boolean isOrdered() {
-    return plea != null && (has(Action.SET_NODE_ASIDE) || has(Action.SET_SHARDS_ASIDE));
+    return claim != null && (has(Action.SET_NODE_ASIDE) || has(Action.SET_SHARDS_ASIDE));
   }
 
   /** Null if this directory is never healed. */
-  private @Nullable Plea pleaFor(List<Integer> shards, String reason) throws IOException {
+  private @Nullable DamageClaim claimFor(List<Integer> shards, String reason) throws IOException {
     Identity identity = bootstrap.identity();
     return config.healing().isEnabled()
         ? Owner.ofReplaceable(config.storagePath(), identity, starts.hasSeenOthers())
-            .map(owner -> new Plea(identity, owner, damage(shards, reason)))
+            .map(owner -> new DamageClaim(identity, owner, damage(shards, reason)))
             .orElse(null)
         : null;
   }
@@ -258,7 +261,7 @@ public final class SelfHealing implements MetricSource {
    */
   public boolean heal(List<Integer> shards, String reason)
       throws IOException, StartRefused, InterruptedException {
-    Plea found = pleaFor(shards, reason);
+    DamageClaim found = claimFor(shards, reason);
     if (found == null) {
       noteNeverHealed();
       return false;
@@ -268,7 +271,8 @@ public final class SelfHealing implements MetricSource {
         "{}; {}. Start them. If they are lost or damaged too, stop this node, and run raft-tsdb recover",
         reason,
         doing);
-    plead(found, "its files are damaged; " + doing, () -> isOrdered() || has(Action.GIVE_UP));
+    awaitVerdict(
+        found, "its files are damaged; " + doing, () -> isOrdered() || has(Action.GIVE_UP));
     show(null);
     return setAside();
   }
@@ -276,17 +280,17 @@ public final class SelfHealing implements MetricSource {
   /** The same for an older copy of the disk, with which a node stays up even if it is refused. */
   public boolean healOlderCopy(String refusal)
       throws IOException, StartRefused, InterruptedException {
-    Plea found = pleaFor(Damage.WHOLE_NODE, "an older copy of its disk was put back");
+    DamageClaim found = claimFor(Damage.WHOLE_NODE, "an older copy of its disk was put back");
     if (found == null) {
       noteNeverHealed();
       return false;
     }
-    plead(found, refusal, this::isOrdered);
+    awaitVerdict(found, refusal, this::isOrdered);
     return setAside();
   }
 
   /** Meanwhile, the node gives its state and the leader's objection as why it is not ready. */
-  private void plead(Plea found, String state, BooleanSupplier isAnswered)
+  private void awaitVerdict(DamageClaim found, String state, BooleanSupplier isAnswered)
       throws InterruptedException {
     show(found);
     while (!isAnswered.getAsBoolean()) {
@@ -314,7 +318,7 @@ public final class SelfHealing implements MetricSource {
         && cluster.isPresent()
         && bootstrap.identity() instanceof Identity.Empty empty) {
       show(
-          new Plea(
+          new DamageClaim(
               empty,
               new Owner(cluster.get(), ""),
               damage(Damage.WHOLE_NODE, "its data directory was empty")));
@@ -334,18 +338,18 @@ public final class SelfHealing implements MetricSource {
   public void checkRunning() {
     deleteIfOrdered();
     try {
-      show(pleaOf(table.current()));
+      show(claimOf(table.current()));
     } catch (IOException e) {
       log.warn("reading the members of this node's replicas failed: {}", FailureText.of(e));
     }
   }
 
-  private @Nullable Plea pleaOf(ShardMap shards) throws IOException {
+  private @Nullable DamageClaim claimOf(ShardMap shards) throws IOException {
     List<Integer> stuck = inTheWay(shards);
     // Files that were set aside earlier go first, which may be enough.
     return stuck.isEmpty() || aside.exists()
         ? null
-        : pleaFor(
+        : claimFor(
             stuck,
             "it was so far behind that the present data did not fit on its disk beside the old");
   }
@@ -366,9 +370,9 @@ public final class SelfHealing implements MetricSource {
 
   /** Returns false if there is no such order. Raft must not be running. */
   public boolean setAside() throws IOException, StartRefused {
-    Plea granted;
+    DamageClaim granted;
     synchronized (this) {
-      granted = isOrdered() ? plea : null;
+      granted = isOrdered() ? claim : null;
     }
     if (granted == null) {
       return false;

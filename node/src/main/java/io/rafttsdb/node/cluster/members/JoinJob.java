@@ -238,7 +238,10 @@ final class JoinJob {
     return new ChangeResult.Done(node.name() + role + (now.isVoter(node) ? "" : " now") + losses);
   }
 
-  /** An older program would end at the first entry or snapshot that it can't read. */
+  /**
+   * Refuses a node of an older release, which would exit at the first entry or snapshot that it
+   * can't read.
+   */
   private void requireClusterVersion(Member node) throws IOException, Ended, InterruptedException {
     int known =
         new ShardPeers(
@@ -255,7 +258,10 @@ final class JoinJob {
     }
   }
 
-  /** Has no time limit while the node answers, since a download may take hours. */
+  /**
+   * Takes steps until the node has its role. There is no time limit while it answers, since a
+   * download may take hours.
+   */
   private void reach(Member node, boolean inheritsVote)
       throws NotLeader, StoreUnavailable, Unavailable, Ended, InterruptedException {
     progress();
@@ -403,7 +409,10 @@ final class JoinJob {
     }
   }
 
-  /** A damaged node answers an invitation with the incarnation that it is about to give up. */
+  /**
+   * Ends the job if the node has set its files aside since it was invited, and so has given up the
+   * incarnation that it named.
+   */
   private void requireSameIncarnation(Member node) throws Ended, InterruptedException {
     try {
       if (peers.identityOf(goal.node()) instanceof Identity.Vacant) {

@@ -236,7 +236,10 @@ final class MembershipChanges implements AutoCloseable {
     }
   }
 
-  /** Stops a job that no operator has asked for, when one has other plans. */
+  /**
+   * Stops a replacement that the leader has resumed by itself, if it is in the way of an operator's
+   * request.
+   */
   private synchronized void giveWay(Predicate<JoinGoal> isInTheWay) throws InterruptedException {
     Running present = underway().orElse(null);
     if (present != null && !isRequested && isInTheWay.test(present.job.goal())) {
@@ -406,7 +409,10 @@ final class MembershipChanges implements AutoCloseable {
         : Optional.empty();
   }
 
-  /** The other shards follow by themselves, and none needs the vote of a listener. */
+  /**
+   * Removes the new nodes of a replacement from shard 0. They are still listeners there, so no
+   * other shard counts on their votes.
+   */
   private ChangeResult dropSuccessors(
       String name, Set<Member> listeners, boolean forced, ShardMap shards)
       throws NotLeader, Unavailable, InterruptedException {

@@ -40,17 +40,17 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   @FunctionalInterface
   private interface Obstacle {
     /** What is left to wait for; empty if nothing. */
-    Optional<String> in(ShardMap shards) throws Hopeless, StoreUnavailable, InterruptedException;
+    Optional<String> in(ShardMap shards) throws Unreachable, StoreUnavailable, InterruptedException;
   }
 
   /**
-   * Waiting is of no use. If the opposite change was requested, clients must stop repeating this
-   * one, or each would undo the other.
+   * Ends a wait that can't succeed, with a refusal. If the opposite change was requested, that
+   * stops the client from repeating this one, which would undo it.
    */
-  private static final class Hopeless extends Exception {
+  private static final class Unreachable extends Exception {
     private static final long serialVersionUID = 1L;
 
-    Hopeless(String message) {
+    Unreachable(String message) {
       super(message);
     }
   }
@@ -89,7 +89,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
             shards -> {
               Placement table = shards.placement();
               if (table.draining().contains(node.id()) || !shards.members().contains(node.id())) {
-                throw new Hopeless(
+                throw new Unreachable(
                     "adding " + node.name() + " was cancelled by remove-node or drain-node");
               }
               Survey survey = survey(shards);
@@ -136,7 +136,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   }
 
   /** The first shard that lacks a copy which the node could provide, although nothing moves. */
-  private static Optional<String> untaken(Survey survey, Member node) throws Hopeless {
+  private static Optional<String> untaken(Survey survey, Member node) throws Unreachable {
     for (ShardRow row : survey.table().rows()) {
       if (survey.table().isOnAllNodes()
           || row.wanted().contains(node.id())
@@ -147,7 +147,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
       if (survey.table().split() != null || survey.replica(node.id(), row.shard()).isPresent()) {
         return Optional.of("it is waiting to receive shard " + row.shard());
       }
-      throw new Hopeless(
+      throw new Unreachable(
           node.name()
               + " has joined, but shard "
               + row.shard()
@@ -203,7 +203,10 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
         .map(row -> "shard " + row.shard() + " is still moving");
   }
 
-  /** By the table alone, since the shard has no leader to ask while a leaving one hands over. */
+  /**
+   * Judges by the table alone, since the shard has no leader to ask during a transfer of
+   * leadership.
+   */
   private static boolean isMovingTo(Member node, ShardRow row) {
     return row.wanted().contains(node.id()) && !row.holders().equals(row.wanted());
   }
@@ -252,7 +255,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
         : result;
   }
 
-  /** The mark also keeps new splits away from the member's shards. */
+  /** Marks a member as draining, or removes the mark. No shard of a draining member is split. */
   private ChangeResult setDraining(Member node, boolean drains, Deadline deadline)
       throws InterruptedException {
     return waitFor(
@@ -285,7 +288,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
         shards -> {
           if (!shards.placement().draining().contains(leaving.id())
               && shards.members().contains(leaving.id())) {
-            throw new Hopeless(
+            throw new Unreachable(
                 verb + leaving.name() + " was cancelled by add-node or drain-node --cancel");
           }
           if (forced && splitIn(shards).isPresent() && strandsSplit(survey(shards), leaving)) {
@@ -297,7 +300,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
           }
           return held.isEmpty()
                   || splitIn(shards).isPresent()
-                  || (forced && isHopeless(survey(shards), leaving))
+                  || (forced && isUndrainable(survey(shards), leaving))
               ? splitIn(shards)
               : Optional.of(
                   "moving its replicas of shards "
@@ -318,7 +321,8 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   }
 
   /**
-   * A split whose children have lost their majority ends only by recover-shard, after this removal.
+   * Whether the children of a split have lost their majority with this member. Such a split ends
+   * only by recover-shard, which has to follow the removal.
    */
   private static boolean strandsSplit(Survey survey, Member leaving) {
     ShardSplit split = survey.table().split();
@@ -328,7 +332,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
             .anyMatch(row -> split.children().contains(row.shard()) && !survey.hasLeader(row));
   }
 
-  private static boolean isHopeless(Survey survey, Member leaving) {
+  private static boolean isUndrainable(Survey survey, Member leaving) {
     return !survey.reports().containsKey(leaving.id())
         || Planner.drainRefusal(survey, leaving).isPresent();
   }
@@ -399,7 +403,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
           return new ChangeResult.Done(done);
         }
         unfinished = new ChangeResult.Underway(doing + ": " + left.get());
-      } catch (Hopeless e) {
+      } catch (Unreachable e) {
         return new ChangeResult.Refused(String.valueOf(e.getMessage()));
       } catch (StoreUnavailable e) { // as while this node gives up its vote
         unfinished = new ChangeResult.NotNow(doing + ": " + e.getMessage());

@@ -32,8 +32,9 @@ import org.slf4j.LoggerFactory;
  * One step of a shard's leader towards a {@link GroupGoal}. No other class changes the members of a
  * Raft group.
  *
- * <p>It begins before the goal is read and the members are asked, and does nothing if the group has
- * changed since. So it is never retried: the caller begins another. For one thread.
+ * <p>Invariant: a step is taken only if the group is still the one that this object saw when it was
+ * created. So the caller creates it before it reads the goal and asks the members, and creates a
+ * new one for each attempt. For one thread.
  */
 public final class VoterChange {
   private static final Logger log = LoggerFactory.getLogger(VoterChange.class);
@@ -119,7 +120,7 @@ public final class VoterChange {
     return step;
   }
 
-  /** The same for a goal without newcomers. */
+  /** Asks the members, and takes the next step towards a goal that adds no node. */
   public GroupStep take(GroupGoal goal, ShardMap shards)
       throws NotLeader, Unavailable, InterruptedException {
     return take(goal, look(shards, List.of()), _ -> false);

@@ -200,8 +200,10 @@ public final class RowReconciler implements AutoCloseable {
   }
 
   /**
-   * This makes nodes delete data. The barrier proves that no later leader had changed the group
-   * when the row was read, and the conditional update that none has acted on another row since.
+   * Takes nodes out of a row's holders, which makes them delete their replicas. Invariant: no
+   * member of the group is taken out. The read barrier shows that no later leader had changed the
+   * group when the row was read. The update fails if the table has changed since, so no leader has
+   * acted on a newer row.
    */
   private void shrink(VoterChange led, ShardRow row, List<String> holders)
       throws ReplicaFailure, StoreUnavailable, InterruptedException {
