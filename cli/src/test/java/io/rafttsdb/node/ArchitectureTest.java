@@ -48,8 +48,8 @@ import java.util.stream.Stream;
 final class ArchitectureTest {
 
   private static final String ROOT = "io.rafttsdb.";
-  private static final String DOOR = ROOT + "storage";
-  private static final String BACKUP = DOOR + ".backup";
+  private static final String STORAGE_API = ROOT + "storage";
+  private static final String BACKUP = STORAGE_API + ".backup";
   private static final String BELOW_NODE = "the modules below node";
   private static final String WIRE = ROOT + "wire..";
 
@@ -256,10 +256,10 @@ final class ArchitectureTest {
   static final ArchRule noModuleReachesPastTheShardAndTheDataModel =
       noClasses()
           .that()
-          .resideOutsideOfPackage(DOOR + "..")
+          .resideOutsideOfPackage(STORAGE_API + "..")
           .should()
           .dependOnClassesThat(IS_INTERNAL)
-          .because("Shard is the only door of the storage");
+          .because("Shard is the only API of the storage");
 
   /** Class files don't show constants, and the node does not see the modules above it. */
   @ArchTest
@@ -296,7 +296,7 @@ final class ArchitectureTest {
   /** So the other classes of its package are no further doors. Records are values. */
   @ArchTest
   static void onlyTheShardAndItsViewsHandOutTheRestOfItsPackage(JavaClasses classes) {
-    assertThat(publicCodeOf(DOOR, classes))
+    assertThat(publicCodeOf(STORAGE_API, classes))
         .filteredOn(code ->
             !code.getOwner().isRecord()
                 && !code.getOwner().getSimpleName().matches("Shard(Reader|Files)?"))
@@ -316,12 +316,13 @@ final class ArchitectureTest {
         .isNotEmpty()
         .allSatisfy(code ->
             assertThat(code.getAccessesToSelf())
-                .allMatch(access -> access.getOriginOwner().getName().startsWith(DOOR + ".")));
+                .allMatch(
+                    access -> access.getOriginOwner().getName().startsWith(STORAGE_API + ".")));
   }
 
   @ArchTest
   static void theDoorHandsOutNothingInternal(JavaClasses classes) {
-    assertThat(Stream.of(DOOR, BACKUP).flatMap(name -> publicCodeOf(name, classes).stream()))
+    assertThat(Stream.of(STORAGE_API, BACKUP).flatMap(name -> publicCodeOf(name, classes).stream()))
         .isNotEmpty()
         .filteredOn(
             code -> code.getReturnType().getAllInvolvedRawTypes().stream().anyMatch(IS_INTERNAL))
@@ -340,7 +341,7 @@ final class ArchitectureTest {
   static final ArchRule theStorageHasNoNetwork =
       noClasses()
           .that()
-          .resideInAPackage(DOOR + "..")
+          .resideInAPackage(STORAGE_API + "..")
           .should()
           .dependOnClassesThat()
           .haveNameMatching("java\\.net\\.(?!URL(En|De)coder).*")
@@ -378,7 +379,7 @@ final class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.apache.ratis..")
-          .because("ShardReplica is the door to Raft; hand its values on, not Ratis's");
+          .because("ShardReplica is the API of Raft; hand its values on, not Ratis's");
 
   @ArchTest
   static final ArchRule allReflectionIntoRatisIsInOneClass =

@@ -83,6 +83,7 @@ final class ClusterAssembly {
                 RaftLifecycle.limits(config).logRoomBytes(), config.freeBytesMargin()),
             new Ballast(directory, random, System::nanoTime),
             disk,
+            () -> DiskMonitor.headBytesOf(table.current()),
             reason -> {
               if (!healing.mayFreeSpace()) {
                 end.accept(new NodeEnd(NodeEnd.Kind.DISK_FULL, reason));

@@ -165,6 +165,13 @@ public final class VoterRules {
         + " Start all nodes that still have their disks, or give up those samples with --force";
   }
 
+  /** Ends the answer to an operator who has given these blocks up. */
+  public static String givenUpNotice(String blocks) {
+    return "; --force gives up "
+        + blocks
+        + ", which no other running node has (see raft-tsdb drop-block and recover-shard)";
+  }
+
   /** Such as {@code blocks 01J..., 01K... of shard 2}. */
   public static String describe(List<String> blocks, int shard) {
     int more = blocks.size() - NAMED_BLOCKS_MAX;

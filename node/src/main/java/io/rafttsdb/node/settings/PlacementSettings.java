@@ -45,11 +45,11 @@ public final class PlacementSettings {
     if (texts.containsKey(REPLICAS.name())) {
       changed = withReplicas(changed, members, wanted.get(REPLICAS));
     }
-    // These settings would be accepted, and do nothing.
+    // They would be accepted, although the planner does not choose among nodes yet.
     if (!table.hasScaledOut() && !changed.equals(table)) {
       throw new IllegalArgumentException(
           String.join(", ", texts.keySet())
-              + ": it can be changed only after raft-tsdb scale-out; until then no replica moves");
+              + ": it can be changed only after raft-tsdb scale-out; until then every node has all data");
     }
     return changed;
   }

@@ -234,21 +234,39 @@ public final class ShardTable {
       }
     }
     // After a split the children start on all nodes at once, and no node would be left ready.
-    if (!present.hasScaledOut()) {
-      for (ShardRow row : present.placement().rows()) {
-        if (present.replica(row.shard()).isEmpty() && row.wanted().contains(present.self().id())) {
-          return "shard "
-              + row.shard()
-              + ": the replica is not running. If its directory is missing, it is copied from the"
-              + " other nodes; if none has it, put the directory back";
-        }
-      }
+    Optional<String> lacking = present.hasScaledOut() ? Optional.empty() : lackingCopy(present);
+    if (lacking.isPresent()) {
+      return lacking.get();
     }
     return checkLeader()
         ? ""
         : "it has known no leader for "
             + LEADERLESS_MAX.toSeconds()
             + " s: it is cut off from the other members, or a majority of them is down";
+  }
+
+  /**
+   * Names a shard of which this node is not a voting copy yet, unless it is being removed. A
+   * rollout stops the next node once this one is ready, which that shard might not bear.
+   */
+  private static Optional<String> lackingCopy(ShardMap shards) {
+    for (int shard : shards.routes().shards()) {
+      if (shard == Placement.HOME_SHARD
+          || shards.placement().draining().contains(shards.self().id())) {
+        continue;
+      }
+      ShardReplica replica = shards.replica(shard).orElse(null);
+      if (replica == null) {
+        return Optional.of(
+            "shard "
+                + shard
+                + ": the replica is not running. If its directory is missing, it is copied from the other nodes; if none has it, put the directory back");
+      }
+      if (!replica.status().ready() || !replica.membership().present().isVoter(shards.self())) {
+        return Optional.of("shard " + shard + ": the replica is catching up, to become a voter");
+      }
+    }
+    return Optional.empty();
   }
 
   /**

@@ -71,7 +71,8 @@ final class MembersSimulationTest {
     cluster.command(Command.ADD, "");
     cluster.awaitWhole();
     cluster.upgradeAfter(1 + Math.floorMod(seed / 5, 8));
-    cluster.command(Command.values()[Math.floorMod(seed, 5)], cluster.any(cluster.home.members()));
+    cluster.command(
+        List.of(Command.values()).get(Math.floorMod(seed, 5)), cluster.any(cluster.home.members()));
     finishUpgrade(cluster);
     cluster.command();
     cluster.awaitWhole();

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state of an open shard: its Head, with the blocks that queries read beside it. The
- * door and the background work share one such object, whose content a snapshot replaces at once.
+ * {@code Shard} and the background work share one such object, whose content a snapshot replaces at
+ * once.
  */
 public final class ShardState implements Closeable {
 

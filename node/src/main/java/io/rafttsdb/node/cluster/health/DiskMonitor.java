@@ -7,6 +7,7 @@ import io.rafttsdb.node.admission.DiskGauge.DiskPlan.DiskReports;
 import io.rafttsdb.node.admission.DiskGauge.DiskState;
 import io.rafttsdb.node.admission.DiskGauge.FreeSpace;
 import io.rafttsdb.node.cluster.messages.NodeState;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
 import io.rafttsdb.raft.schedule.LoopFailures;
@@ -58,34 +59,49 @@ public final class DiskMonitor implements AutoCloseable {
   private final Map<String, DiskReport> reports = new HashMap<>(); // of the rounds' thread
   private int fullRounds; // of the rounds' thread
   private final Rounds measuring = new Rounds("disk", this::round);
-  private LongSupplier bytesOfHeads = () -> -1; // set before the thread starts
+  private final LongSupplier headBytes;
   private boolean unreadable; // of the measuring thread
 
-  /** {@code stop} gets the reason why the node should stop, possibly more than once. */
+  /**
+   * It measures nothing until it is started.
+   *
+   * @param headBytes the size of this node's Heads; negative while there is no cluster
+   * @param stop gets the reason why the node should stop, possibly more than once
+   */
   public DiskMonitor(
       FreeSpace freeSpace,
       Reserve reserve,
       Ballast ballast,
       DiskGauge gauge,
+      LongSupplier headBytes,
       Consumer<String> stop,
       LongSupplier nanoTime) {
     this.freeSpace = freeSpace;
     this.reserve = reserve;
     this.ballast = ballast;
     this.gauge = gauge;
+    this.headBytes = headBytes;
     this.stop = stop;
     this.nanoTime = nanoTime;
   }
 
-  /** To be called once. The bytes of the Heads are negative while there is no cluster. */
-  void start(LongSupplier headBytes, LoopFailures failures) {
-    bytesOfHeads = headBytes;
+  /** A sealed Head needs no reserve beside its children, which are about to replace it. */
+  public static long headBytesOf(ShardMap shards) {
+    return shards.isEmpty()
+        ? -1
+        : shards.localReplicas().stream()
+            .filter(each -> each.storage().seal().isEmpty())
+            .mapToLong(each -> each.storage().stats().bytes())
+            .sum();
+  }
+
+  void start(LoopFailures failures) {
     measure(headBytes.getAsLong()); // before the logs are opened
     measuring.start(failures);
   }
 
   private Duration round() {
-    measure(bytesOfHeads.getAsLong());
+    measure(headBytes.getAsLong());
     return pause(gauge.state().roomBytes());
   }
 
@@ -133,11 +149,11 @@ public final class DiskMonitor implements AutoCloseable {
   }
 
   /**
-   * Stops a full node if all its shards can spare it. {@code said} is the state that this follower
-   * reported before it asked the others.
+   * Stops a full node if all its shards can spare it. {@code reported} is the state that this
+   * follower reported before it asked the others.
    */
   void decideAsFollower(
-      DiskState said,
+      DiskState reported,
       Map<Integer, List<Member>> votersByShard,
       String self,
       Map<String, NodeState> answers) {
@@ -148,18 +164,18 @@ public final class DiskMonitor implements AutoCloseable {
               .filter(voter -> isServingWithRoom(voter, shard.getKey(), answers))
               .map(Member::name)
               .collect(Collectors.toSet());
-      stops &= DiskPlan.ofFollower(said, self, namesOf(shard.getValue()), withRoom).stops();
+      stops &= DiskPlan.ofFollower(reported, self, namesOf(shard.getValue()), withRoom).stops();
     }
     clearPlan();
     fullRounds = stops ? fullRounds + 1 : 0;
     if (fullRounds >= FULL_ROUNDS) {
       stop.accept(
           "the disk is full: "
-              + said.freeBytes()
+              + reported.freeBytes()
               + " bytes are free, with a reserve of "
-              + said.reserveBytes()
+              + reported.reserveBytes()
               + " bytes"
-              + filesInWords(said)
+              + filesInWords(reported)
               + "; the other members continue without this node; free some space and restart it");
     }
   }

@@ -81,19 +81,8 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   }
 
   public void start(LoopFailures failures) {
-    disk.start(this::headBytes, failures);
+    disk.start(failures);
     thread.start(failures);
-  }
-
-  /** A sealed Head needs no reserve beside its children, which are about to replace it. */
-  private long headBytes() {
-    ShardMap shards = table.current();
-    return shards.isEmpty()
-        ? -1
-        : shards.localReplicas().stream()
-            .filter(each -> each.storage().seal().isEmpty())
-            .mapToLong(each -> each.storage().stats().bytes())
-            .sum();
   }
 
   private Duration round() throws InterruptedException {

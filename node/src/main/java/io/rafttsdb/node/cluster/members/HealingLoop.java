@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * While this node leads shard 0, it asks the members about their files, orders what {@link
- * HealingRules} allow, and continues unfinished replacements.
+ * HealingRules} allow, and continues unfinished replacements and removals.
  */
 final class HealingLoop implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(HealingLoop.class);
@@ -86,8 +86,10 @@ final class HealingLoop implements AutoCloseable {
     ShardMap shards = table.current();
     if (shards.isEmpty() || !shards.home().isReadyLeader() || shards.members().all().size() == 1) {
       monitor.noteSuccessors(Set.of());
+      changes.noteFollowing();
       return PERIOD;
     }
+    changes.resumeRemoval(shards);
     Map<MemberAddress, HealingReport> reports =
         PeerClient.askAll(due(shards), peers::healingReport);
     monitor.noteSuccessors(

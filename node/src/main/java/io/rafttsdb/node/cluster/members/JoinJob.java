@@ -2,7 +2,6 @@ package io.rafttsdb.node.cluster.members;
 
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
-import io.rafttsdb.node.cluster.members.MembershipChanges.ChangeResult;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.messages.NodeState;
@@ -343,7 +342,7 @@ final class JoinJob {
         requireLeading();
         throw new Ended(new ChangeResult.Refused(VoterRules.lastCopyAdvice(lost, blocks.get())));
       }
-      blocks.map(MembershipChanges::givenUp).ifPresent(found::append);
+      blocks.map(VoterRules::givenUpNotice).ifPresent(found::append);
     }
     losses = found.toString();
   }

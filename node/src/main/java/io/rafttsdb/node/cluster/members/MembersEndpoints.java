@@ -4,7 +4,6 @@ import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
 import io.rafttsdb.node.cluster.health.PeerMonitor;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.members.JoinJob.JoinGoal;
-import io.rafttsdb.node.cluster.members.MembershipChanges.ChangeResult;
 import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.cluster.messages.PeerRoutes;

@@ -46,34 +46,6 @@ import org.slf4j.LoggerFactory;
  */
 final class MembershipChanges implements AutoCloseable {
 
-  sealed interface ChangeResult {
-    /** The result in words, for the operator. */
-    String text();
-
-    /** The requested state is reached, or already was. */
-    record Done(String text) implements ChangeResult {}
-
-    /** Still in progress; repeating the request reports how far it is. */
-    record Underway(String text) implements ChangeResult {}
-
-    /** Refused in the cluster's current state. */
-    record Refused(String text) implements ChangeResult {}
-
-    /** No member has that name. */
-    record NoMember(String text) implements ChangeResult {}
-
-    /** Not possible now, or the outcome is unknown; the request may be retried. */
-    record NotNow(String text) implements ChangeResult {}
-
-    /** This node is not the leader. */
-    record LeaderElsewhere() implements ChangeResult {
-      @Override
-      public String text() {
-        return "this node is not the leader";
-      }
-    }
-  }
-
   private static final Logger log = LoggerFactory.getLogger(MembershipChanges.class);
 
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(20);
@@ -82,6 +54,8 @@ final class MembershipChanges implements AutoCloseable {
 
   /** Between the leader's own attempts at a replacement, operators can make other changes. */
   private static final Duration RESUME_PAUSE = Duration.ofSeconds(5);
+
+  private static final Duration REPEAT_WAIT = Duration.ofSeconds(15);
 
   private static final String REPLACED_NO_MORE =
       " is no longer being replaced; the lost voter is still a member";
@@ -94,6 +68,9 @@ final class MembershipChanges implements AutoCloseable {
 
   /** Whether the node of the resumed replacement lacks room that only an operator can make. */
   private volatile boolean isStalled;
+
+  /** Until this is over, the client of the last removal may still repeat its request. */
+  private volatile Deadline afterRemoval = Deadline.after(Duration.ZERO);
 
   // guarded by this
   private @Nullable Running running;
@@ -216,6 +193,28 @@ final class MembershipChanges implements AutoCloseable {
         replacements.end(begun);
       }
     }
+  }
+
+  /**
+   * Removes a member that has given up its shards, if the request for that was not repeated. Before
+   * a scale-out only a removal drains a node, which would otherwise stay a voter without data.
+   */
+  void resumeRemoval(ShardMap shards) throws InterruptedException {
+    if (shards.hasScaledOut() || removals.get() > 0 || !afterRemoval.isOver()) {
+      return;
+    }
+    for (Member member : shards.members().all()) {
+      if (ReplicaMoves.isDrained(member, shards)) {
+        ChangeResult result = remove(member.name(), false, shards);
+        log.info("resumed removing {}: {}", member.name(), result.text());
+        return;
+      }
+    }
+  }
+
+  /** A node that becomes the leader can't know whether a client is about to repeat a removal. */
+  void noteFollowing() {
+    afterRemoval = Deadline.after(REPEAT_WAIT);
   }
 
   /**
@@ -363,6 +362,7 @@ final class MembershipChanges implements AutoCloseable {
     } catch (Unavailable | StoreUnavailable e) {
       return new ChangeResult.NotNow(text + ": " + e.getMessage());
     } finally {
+      afterRemoval = Deadline.after(REPEAT_WAIT);
       removals.decrementAndGet();
     }
   }
@@ -567,7 +567,7 @@ final class MembershipChanges implements AutoCloseable {
         forced
             ? GroupPoll.by(shards.home(), shards, peers)
                 .blocksOnlyOn(leaving.id())
-                .map(MembershipChanges::givenUp)
+                .map(VoterRules::givenUpNotice)
                 .orElse("")
             : "";
     while (true) {
@@ -614,12 +614,6 @@ final class MembershipChanges implements AutoCloseable {
       }
       Pause.of(POLL_PAUSE);
     }
-  }
-
-  static String givenUp(String blocks) {
-    return "; --force gives up "
-        + blocks
-        + ", which no other running node has (see raft-tsdb drop-block and recover-shard)";
   }
 
   /** Transfers leadership to the named voter, or to the best one if {@code name} is null. */

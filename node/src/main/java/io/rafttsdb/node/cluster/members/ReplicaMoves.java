@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.health.PeerMonitor;
-import io.rafttsdb.node.cluster.members.MembershipChanges.ChangeResult;
 import io.rafttsdb.node.placement.CopyHealth;
 import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.node.placement.MoveForecast;
@@ -374,6 +373,12 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
     return held.isEmpty()
         ? Optional.empty()
         : Optional.of("shards " + held + " are still applying the membership change");
+  }
+
+  /** Whether a member is draining, and has only shard 0 left. */
+  static boolean isDrained(Member member, ShardMap shards) {
+    return shards.placement().draining().contains(member.id())
+        && shardsOf(member.id()::equals, shards).isEmpty();
   }
 
   private static boolean isFormer(String id, String name, ShardMap shards) {

@@ -51,9 +51,10 @@ public record ReplicaSetups(
       throw new StartRefused(
           directories.of(Placement.HOME_SHARD).toAbsolutePath()
               + " is missing or empty, so this node has forgotten its votes and what it acknowledged."
-              + " Put the directory back; or empty the data directory, start the node, and have it"
-              + " replaced: raft-tsdb replace-node "
-              + joined.name(),
+              + " Put the directory back; or empty the data directory, start the node, and "
+              + (hasSeenOthers || joined.members().size() > 1
+                  ? "have it replaced: raft-tsdb replace-node " + joined.name()
+                  : "restore a backup into that new cluster"),
           new NoSuchFileException(directories.of(Placement.HOME_SHARD).toString()));
     }
     return shards.stream().map(shard -> of(directories, shard)).toList();

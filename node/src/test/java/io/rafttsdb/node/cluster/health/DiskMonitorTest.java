@@ -47,6 +47,7 @@ final class DiskMonitorTest {
             new DiskMonitor.Reserve(200, 50),
             new Ballast(directory, new Random(1), () -> nowNanos),
             gauge,
+            () -> -1,
             stops::add,
             () -> nowNanos);
   }
