@@ -34,6 +34,7 @@ import io.rafttsdb.storage.api.Seal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -84,24 +85,17 @@ public final class Recovery {
       shardsOf(each)
           .forEach((shard, path) -> found.computeIfAbsent(shard, _ -> new ArrayList<>()).add(path));
     }
-    boolean hasScaledOut = from.stream().anyMatch(old::hasScaledOut);
-    for (int shard = 0; shard < (hasScaledOut ? 1 : old.shards()); shard++) {
-      if (!found.containsKey(shard)) {
-        throw new StartRefused(
-            DataDirectory.shard(from.getFirst(), shard).toAbsolutePath()
-                + " does not exist; check the path of the old data directory");
-      }
-    }
-    // A scale-out may have left a node with shard 0 alone, which only the table in it shows.
-    if (old.isShapeKnown()) {
-      requireShards(config, old.shards(), hasScaledOut || old.shards() == 1);
+    if (!found.containsKey(Placement.HOME_SHARD)) {
+      throw new StartRefused(
+          DataDirectory.shard(from.getFirst(), Placement.HOME_SHARD).toAbsolutePath()
+              + " does not exist; check the path of the old data directory");
     }
     List<DirectoryLock> locks = new ArrayList<>();
     try {
       for (Path each : from) {
         locks.add(DirectoryLock.take(each));
       }
-      return recover(old, found, hasScaledOut, config, acceptLoss, random, progress);
+      return recover(old, found, config, acceptLoss, random, progress);
     } catch (Forked e) {
       throw refusalOf(e);
     } finally {
@@ -185,7 +179,6 @@ public final class Recovery {
   private static Recovered recover(
       OldMember old,
       Map<Integer, List<Path>> found,
-      boolean hasScaledOut,
       NodeConfig config,
       boolean acceptLoss,
       RandomGenerator random,
@@ -215,7 +208,10 @@ public final class Recovery {
                 ? old.shards()
                 : initialShards(replicas, found.keySet(), old, config);
         Placement table = tableIn(replicas.read(Placement.HOME_SHARD), initialShards);
-        requireShards(config, initialShards, hasScaledOut || table.hasScaledOut());
+        // The table may be lost with a damaged log, but the numbers of children show a split too.
+        boolean hasScaledOut =
+            table.hasScaledOut() || Collections.max(found.keySet()) >= initialShards;
+        requireShards(config, initialShards, hasScaledOut);
         reports =
             replicas.finish(choose(replicas, found.keySet(), initialShards, node), acceptLoss);
       }
@@ -344,9 +340,7 @@ public final class Recovery {
     ReplicaDirectories replicas = new ReplicaDirectories(directory);
     SortedMap<Integer, Path> shards = shardsOf(directory);
     shards.values().removeIf(StartupCheck::isBlank); // a start takes these for missing
-    for (int shard = 0; shard < (member.hasScaledOut(directory) ? 1 : member.shards()); shard++) {
-      shards.put(shard, DataDirectory.shard(directory, shard));
-    }
+    shards.put(Placement.HOME_SHARD, DataDirectory.shard(directory, Placement.HOME_SHARD));
     return new StoppedNode(
         member.clusterId(),
         shards,
@@ -360,12 +354,6 @@ public final class Recovery {
 
   /** {@code shards} is the number at the bootstrap; a guess unless {@code isShapeKnown}. */
   private record OldMember(UUID clusterId, int shards, long blockRangeMs, boolean isShapeKnown) {
-
-    /** Whether the node may have had other shards than exactly those of the bootstrap. */
-    boolean hasScaledOut(Path directory) {
-      return ReplicaDirectories.mayHaveRunOtherThan(directory, shards)
-          || DataDirectory.shardNumbers(directory).stream().anyMatch(shard -> shard >= shards);
-    }
 
     static OldMember of(List<Path> directories, NodeConfig config)
         throws IOException, StartRefused {

@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,19 +63,6 @@ public final class ReplicaDirectories {
               + "; it is damaged or from a newer version. If no shard directory of this node is missing,"
               + " delete the file; otherwise have this node replaced (raft-tsdb replace-node)",
           e);
-    }
-  }
-
-  /**
-   * Whether the record of the shards that have run in a data directory differs from the shards
-   * below {@code count}, or can't be read. False if there is no record.
-   */
-  public static boolean mayHaveRunOtherThan(Path root, int count) {
-    try {
-      Set<Integer> started = readStarted(root.resolve(STARTED_FILE));
-      return !started.isEmpty() && (started.size() != count || Collections.max(started) >= count);
-    } catch (IOException | StartRefused damaged) {
-      return true;
     }
   }
 
