@@ -16,8 +16,8 @@ import picocli.CommandLine.Parameters;
     header = "Permanently removes a member.",
     description = {
       "Permanently removes a member, running or not. A running node stops taking part"
-          + " and reports that; its data directory is kept. After a scale-out, its replicas"
-          + " are first moved to the other nodes and deleted. Safe to repeat.",
+          + " and reports that; its data directory is kept. With several shards, its replicas of all but shard 0"
+          + " are first given up and deleted. Safe to repeat.",
       "It also cancels add-node. To cancel a replacement, use replace-node --cancel."
     })
 public final class RemoveNodeCommand implements Callable<Integer> {

@@ -102,7 +102,9 @@ final class ClusterRead implements ShardSet.Home {
    * and reports its own failure rather than that of a search.
    */
   boolean mayAskOthers(ShardMap map) {
-    return node.isRemoteOnly || map.hasScaledOut() || !LocalReplicas.areComplete(map);
+    return node.isRemoteOnly
+        || map.hasScaledOut()
+        || (!LocalReplicas.areComplete(map) && map.members().all().size() > 1);
   }
 
   Freshness freshness(ShardMap map, int shard) {

@@ -37,13 +37,13 @@ final class BacklogWatch {
 
   /** The map must not be empty. */
   void observe(ShardMap shards, boolean areReadsStalled, long nowMs) {
-    boolean isOnAllNodes = shards.placement().isOnAllNodes();
+
     // Once shards have voters of their own, any of them can be down while shard 0 has a leader.
-    if (shards.home().leader() != null && (isOnAllNodes || !areReadsStalled)) {
+    if (shards.home().leader() != null && !(areReadsStalled && shards.hasScaledOut())) {
       backlog.available(nowMs);
     }
     shards.localReplicas().forEach(each -> backlog.saw(each.takeOldestWrittenMs(), nowMs));
-    long publishedMs = isOnAllNodes ? 0 : publishedMs();
+    long publishedMs = shards.hasScaledOut() ? publishedMs() : 0;
     if (publishedMs <= nowMs) {
       backlog.pendingAt(publishedMs);
     }
@@ -81,8 +81,7 @@ final class BacklogWatch {
   }
 
   boolean hasNews(ShardMap shards, long nowMs) {
-    return !shards.isEmpty()
-        && !shards.placement().isOnAllNodes()
+    return shards.hasScaledOut()
         && backlog.isExpected(nowMs)
         && nowMs - backlog.lastOldMs() < PUBLISH_PERIOD_MS
         && Math.abs(backlog.lastOldMs() - publishedMs()) >= PUBLISH_PERIOD_MS;

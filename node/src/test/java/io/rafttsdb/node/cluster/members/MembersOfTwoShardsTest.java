@@ -5,12 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.messages.PeerRoutes;
-import io.rafttsdb.node.shard.Placement;
-import io.rafttsdb.node.shard.PlacementFormat;
 import io.rafttsdb.node.shard.ShardMap;
-import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.testing.Slow;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -48,23 +47,38 @@ final class MembersOfTwoShardsTest {
   }
 
   @Test
+  void aSingleNodeThatLacksAShardRefusesQueriesWithoutASearch() throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 1, "shards = 2")) {
+      nodes.start(0);
+      nodes.awaitReady(0);
+      nodes.stop(0);
+      Files.move(DataDirectory.shard(nodes.dataOf(0), 1), directory.resolve("aside"));
+      nodes.start(0);
+
+      await()
+          .atMost(LIMIT)
+          .untilAsserted(
+              () -> assertThat(nodes.get(0, "/-/ready").body()).contains("put the directory back"));
+      assertThat(nodes.get(0, "/api/v1/query?query=up").body())
+          .contains("no voting replica of shard 1")
+          .doesNotContain("could answer");
+    }
+  }
+
+  @Test
   void theLeaderFinishesARemovalThatIsNotRepeated() throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(directory, 3, "shards = 2")) {
       nodes.startAll();
-      int leader = nodes.leader();
-      int leaving = (leader + 1) % 3;
-      nodes.awaitReady(leaving);
-      await().atMost(LIMIT).until(() -> nodes.shards(leader).placement().revision() > 0);
-      String id = nodes.shards(leaving).self().id();
+      for (int node = 0; node < 3; node++) {
+        nodes.awaitReady(node);
+      }
+      String id = nodes.shards(2).self().id();
 
       // This is all that a request leaves behind if it ends before the node is drained.
-      Placement marked = nodes.shards(leader).placement().withDraining(List.of(id));
-      assertThat(nodes.shards(leader).home().proposals().commit(PlacementFormat.update(marked)))
-          .succeedsWithin(LIMIT)
-          .isInstanceOf(Transaction.Outcome.Taken.class);
+      nodes.changeTable(table -> table.withDraining(List.of(id)));
 
-      await().atMost(LIMIT).until(() -> !nodes.shards(leader).members().contains(id));
-      assertThat(nodes.shards(leader).placement().isHolder(id, 1)).isFalse();
+      await().atMost(LIMIT).until(() -> !nodes.shards(0).members().contains(id));
+      assertThat(nodes.shards(0).placement().isHolder(id, 1)).isFalse();
     }
   }
 }
