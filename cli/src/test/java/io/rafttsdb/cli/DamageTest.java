@@ -387,8 +387,10 @@ final class DamageTest {
       String _ = recover(data, recovered);
       return recovered;
     } else {
-      assertThat(refusal).contains(data.resolve("starts").toString(), "delete the file");
-      Files.delete(data.resolve("starts"));
+      Path replicas = data.resolve("replicas");
+      Path file = refusal.contains(replicas.toString()) ? replicas : data.resolve("starts");
+      assertThat(refusal).contains(file.toString(), "delete the file");
+      Files.delete(file);
     }
     return data;
   }

@@ -30,6 +30,7 @@ final class DataFiles {
     LOCK("(.*/)?(in_use\\.)?lock"),
     IDENTITY("identity"),
     STARTS("starts"),
+    REPLICAS("replicas"),
     CONFIGURED(SHARD + "configured"),
     SETTINGS(SHARD + "settings"),
     COMMIT_MARK(SHARD + "commit-mark"),

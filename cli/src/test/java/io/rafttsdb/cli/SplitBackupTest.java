@@ -5,13 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.Piece;
-import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.testing.Promtool;
@@ -69,13 +67,7 @@ final class SplitBackupTest {
     cluster.write("head", SERIES);
     cluster.ran(
         "settings", "retention_time=90d", "retention_size=10GB", "external_url=http://example.org");
-    Seal seal = new Seal(Piece.WHOLE, List.of(1, 2));
-    await()
-        .atMost(NodesInProcess.LIMIT)
-        .ignoreExceptions()
-        .until(() ->
-            nodes.shards(nodes.leader()).home().proposals().seal(seal).get()
-                instanceof CommandResult.Done);
+    nodes.holdSplit(List.of(1, 2));
     String text = cluster.text("during", 64, 1);
     FutureTask<String> importing = new FutureTask<>(() -> cluster.ran("import", text));
     Thread.ofPlatform().start(importing);

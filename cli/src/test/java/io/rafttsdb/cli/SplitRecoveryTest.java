@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.command.ExitCode;
-import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.bootstrap.SetAside;
@@ -60,11 +59,7 @@ final class SplitRecoveryTest {
     cluster.ran("import", cluster.series("block", SERIES));
     cluster.write("head", SERIES);
     keepCopy("before");
-    await()
-        .atMost(NodesInProcess.LIMIT)
-        .ignoreExceptions()
-        .until(() ->
-            nodes.shards(0).home().proposals().seal(SEAL).get() instanceof CommandResult.Done);
+    nodes.holdSplit(SEAL.children());
     ShardMap shards = nodes.shards(0);
     Path forks = Files.createDirectory(root.resolve("forks"));
     await()

@@ -16,8 +16,14 @@ import io.rafttsdb.node.query.LeftoverSeries;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.node.read.ShardSet;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.PlacementFormat;
+import io.rafttsdb.node.shard.ScaleGoal;
 import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.testing.FreePorts;
 import java.io.IOException;
 import java.net.URI;
@@ -40,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -52,6 +59,8 @@ public final class NodesInProcess implements AutoCloseable {
 
   /** What a single node says of members, so that it starts without listening for others. */
   public static final String ALONE = "";
+
+  private static final List<String> NOBODY = List.of("nobody");
 
   private final String host;
   private final Path directory;
@@ -318,6 +327,57 @@ public final class NodesInProcess implements AutoCloseable {
         .untilAsserted(() -> {
           var answer = post(anyRunning(), ScaleOutEndpoint.PATH + "?" + parameters, new byte[0]);
           assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+        });
+    changeTable(table ->
+        Optional.ofNullable(table.split())
+            .filter(split -> split.parent().wanted().equals(NOBODY))
+            .map(split ->
+                table.withSplit(
+                    new ShardSplit(
+                        table.row(split.parent().shard()).orElseThrow(), split.children(), false)))
+            .orElse(table));
+  }
+
+  /**
+   * Begins the split of shard 0, and returns once its leader has sealed it. No node forks it until
+   * {@link #startScaleOut} or {@link #abortSplit}, since the table names another one for that.
+   */
+  public void holdSplit(List<Integer> children) {
+    changeTable(table -> {
+      ShardRow row = table.row(Placement.HOME_SHARD).orElseThrow();
+      List<String> holders = Stream.concat(row.holders().stream(), NOBODY.stream()).toList();
+      return table
+          .withGoal(ScaleGoal.NONE.withPauseMax(ScaleGoal.PAUSE_MAX_LIMIT))
+          .withSplit(new ShardSplit(row.withNodes(NOBODY, holders), children, false));
+    });
+    await("shard 0 is sealed")
+        .atMost(LIMIT)
+        .ignoreExceptions()
+        .until(() -> shards(leader()).home().storage().seal().isPresent());
+  }
+
+  public void abortSplit() {
+    changeTable(table -> table.withSplit(null));
+  }
+
+  /** Stores a changed placement table through whichever node leads shard 0. */
+  public void changeTable(UnaryOperator<Placement> change) {
+    await("the placement table is changed")
+        .atMost(LIMIT)
+        .pollDelay(Duration.ZERO)
+        .ignoreExceptions()
+        .until(() -> {
+          ShardMap leading =
+              running()
+                  .mapToObj(this::shards)
+                  .filter(each -> !each.isEmpty() && each.home().isReadyLeader())
+                  .findFirst()
+                  .orElseThrow();
+          Placement table = leading.placement();
+          Placement changed = change.apply(table);
+          return changed.equals(table)
+              || leading.home().proposals().commit(PlacementFormat.update(changed)).get()
+                  instanceof Transaction.Outcome.Taken;
         });
   }
 

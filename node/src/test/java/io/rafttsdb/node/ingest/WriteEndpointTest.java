@@ -16,6 +16,7 @@ import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.http.PeerName;
+import io.rafttsdb.node.shard.LeaderHints;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.testing.FreePorts;
 import io.rafttsdb.testing.Integration;
@@ -557,11 +558,12 @@ final class WriteEndpointTest {
       if (answer.statusCode() == 204) {
         stored++;
       } else {
-        assertThat(answer.statusCode()).isEqualTo(503);
-        assertThat(answer.headers().firstValue("Retry-After")).contains("1");
+        assertThat(answer.statusCode()).isEqualTo(421);
+        assertThat(answer.headers().firstValue(LeaderHints.HEADER).orElseThrow()).isNotEmpty();
         assertThat(answer.body()).contains("no longer the leader");
       }
-      assertThat(writeForwarded(node, body, "0").statusCode()).isEqualTo(503);
+      assertThat(writeForwarded(node, body, "0").statusCode())
+          .isEqualTo(answer.statusCode() == 204 ? 503 : 421);
     }
     assertThat(stored).isEqualTo(1);
   }

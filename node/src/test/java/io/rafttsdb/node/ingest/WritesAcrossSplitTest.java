@@ -8,9 +8,6 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.shard.LeaderHints;
 import io.rafttsdb.node.shard.ShardMap;
-import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.api.Piece;
-import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
@@ -52,11 +49,7 @@ final class WritesAcrossSplitTest {
             write(0, ofSender("b", BEGIN_MS + 1)).headers().firstValue(Refusals.DUPLICATES_HEADER))
         .hasValue("" + SERIES);
     assertStatus(delete(1, "deleted_before"), 204);
-    eventually(() -> {
-      ShardReplica leader = nodes.replica(nodes.leader()).orElseThrow();
-      var _ = leader.proposals().seal(new Seal(Piece.WHOLE, List.of(1, 2, 3, 4))).get();
-      assertThat(leader.storage().seal()).isPresent();
-    });
+    nodes.holdSplit(List.of(1, 2, 3, 4));
   }
 
   @AfterAll

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ReadToken;
@@ -20,8 +19,6 @@ import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.BlockEncoding;
-import io.rafttsdb.storage.api.Piece;
-import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -367,11 +364,7 @@ final class ReadsAcrossShardsTest {
   @Order(2)
   void aSealedShardAnswersOnlyIfTheTableConfirmsThatItHasNoChildren() throws Exception {
     ShardSet pastItsBarrier = nodes.openRead(LOCAL, LINEARIZABLE, Duration.ofSeconds(5));
-    await()
-        .atMost(LIMIT)
-        .until(() ->
-            leader().proposals().seal(new Seal(Piece.WHOLE, List.of(1, 2))).get()
-                instanceof CommandResult.Done);
+    nodes.holdSplit(List.of(1, 2));
     assertSameAnswers(answers(LOCAL, admin), unsplit);
     assertSameAnswers(answers(REMOTE, admin), unsplit);
 

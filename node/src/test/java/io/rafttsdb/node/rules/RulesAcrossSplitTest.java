@@ -11,8 +11,6 @@ import io.rafttsdb.node.rules.state.GroupStatus;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.KeyValue;
-import io.rafttsdb.storage.api.Piece;
-import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
@@ -35,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow
 final class RulesAcrossSplitTest {
 
-  private static final Seal SEAL = new Seal(new Piece(0, 2), List.of(2, 3));
   private static final int SERIES = 20;
 
   private volatile long nowMs = System.currentTimeMillis();
@@ -135,7 +132,7 @@ final class RulesAcrossSplitTest {
     }
     assertThat(alertmanager.sent("New")).isNotEmpty();
 
-    var _ = home().proposals().unseal(SEAL).get();
+    nodes.abortSplit();
 
     awaitEverySlot("ALERTS{alertname='Old'}", firstMs, 30_000, SERIES);
   }
@@ -144,9 +141,8 @@ final class RulesAcrossSplitTest {
     return nodes.replica(0).orElseThrow();
   }
 
-  private void seal() throws Exception {
-    var _ = home().proposals().seal(SEAL).get();
-    assertThat(home().storage().seal()).isPresent();
+  private void seal() {
+    nodes.holdSplit(List.of(2, 3));
   }
 
   private String stored(String prefix) {

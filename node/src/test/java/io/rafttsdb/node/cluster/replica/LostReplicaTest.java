@@ -38,16 +38,13 @@ class LostReplicaTest {
       throws Exception {
     kept.awaitVoter(2, 1);
     nodes.stop(2);
-    Path aside = Files.move(kept.directory(2, 1), root.resolve("aside"));
+    Files.move(kept.directory(2, 1), root.resolve("aside"));
     nodes.start(2);
-    await()
-        .atMost(LIMIT)
-        .untilAsserted(
-            () -> assertThat(nodes.get(2, "/-/ready").body()).contains("shard 1", "replace-node"));
-    assertThat(kept.directory(2, 1)).doesNotExist();
-    nodes.stop(2);
-    Files.move(aside, kept.directory(2, 1));
-    nodes.start(2);
+    assertThat(kept.awaitVoter(2, 1)).isPositive().isEqualTo(kept.awaitVoter(0, 1));
+    assertThat(ReplicaOrigin.read(kept.directory(2, 1))).contains(ReplicaOrigin.COPY);
+    for (int node = 0; node < 3; node++) {
+      nodes.awaitReady(node);
+    }
   }
 
   private void aSplitLeavesAllNodesReady(NodesInProcess nodes, KeptReplicas kept) throws Exception {

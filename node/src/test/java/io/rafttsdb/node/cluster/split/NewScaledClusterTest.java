@@ -7,8 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ShardCounts;
-import io.rafttsdb.node.shard.Placement;
-import io.rafttsdb.node.shard.PlacementFormat;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.testing.Slow;
@@ -65,8 +63,8 @@ final class NewScaledClusterTest {
       assertThat(patient.notReadyReason()).contains("creating its shards");
       assertThat(new FirstSplit(table, scale, Duration.ZERO).notReadyReason()).isEmpty();
 
-      Placement withoutGoal = table.current().placement();
-      var _ = table.current().home().proposals().commit(PlacementFormat.update(withoutGoal)).get();
+      nodes.changeTable(
+          present -> present.withGoal(scale.firstGoal(1).orElseThrow().failed("given up")));
       await().atMost(NodesInProcess.LIMIT).until(() -> patient.notReadyReason().isEmpty());
     }
   }
