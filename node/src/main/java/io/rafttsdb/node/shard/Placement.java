@@ -109,18 +109,12 @@ public record Placement(
         .orElse(this);
   }
 
-  /**
-   * Adds the members of a shard's group to its holders. A node deletes a replica that it does not
-   * hold, so the holders must always include the group.
-   */
-  public Placement withHolders(int shard, Membership group) {
-    return row(shard)
-        .map(row -> {
-          List<String> holders =
-              Stream.concat(row.holders().stream(), idsOf(group.all()).stream()).toList();
-          return withRow(row.withNodes(row.wanted(), holders));
-        })
-        .orElse(this);
+  /** Makes the wanted nodes and these others the holders of a shard. */
+  public Placement withHolders(int shard, List<Member> others) {
+    ShardRow row = row(shard).orElseThrow();
+    return withRow(
+        row.withNodes(
+            row.wanted(), Stream.concat(row.wanted().stream(), idsOf(others).stream()).toList()));
   }
 
   private static List<String> idsOf(List<Member> members) {

@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,16 +109,30 @@ public final class ShardMap {
     return last.placement;
   }
 
-  /**
-   * Stands in for the table until {@code FirstTable} has stored it. Release 0.4.0 may have left a
-   * change of members half done, so a group can have nodes that shard 0 does not.
-   */
+  /** Stands in for the table until {@code FirstTable} has stored it. */
   private Placement firstPlacement() {
-    Placement first = Placement.initial(clusterId(), initialShards, members());
-    for (ShardReplica replica : replicas) {
-      first = first.withHolders(replica.shard(), replica.membership().present());
+    Membership members = members();
+    Placement first = Placement.initial(clusterId(), initialShards, members);
+    for (int shard = 1; shard < initialShards; shard++) {
+      first = first.withHolders(shard, possibleHolders(shard, members));
     }
     return first;
+  }
+
+  /**
+   * Release 0.4.0 may have left a change of members half done. The holders must include the shard's
+   * group, or a member of it would delete its replica. They should have no node without a replica,
+   * which would look like a silent copy.
+   */
+  private List<Member> possibleHolders(int shard, Membership members) {
+    ShardReplica own = replica(shard).orElse(null);
+    if (own == null) {
+      return members.all().stream().filter(each -> !each.equals(self())).toList();
+    }
+    List<Member> group = own.membership().present().all();
+    return own.hasCaughtUp()
+        ? group
+        : Stream.concat(group.stream(), members.all().stream()).toList();
   }
 
   /** See {@link Placement#hasScaledOut}; false if the map is empty. */

@@ -114,8 +114,9 @@ final class SimulatedMembers {
     Placement first = Placement.initial(clusterId, shards.size(), members());
     // The node that stores it may have no replica of the other shards, and so not know their
     // groups.
-    for (SimulatedShard shard : nodes % 2 == 0 ? shards : List.of(home)) {
-      first = first.withHolders(shard.number, membersOf(shard));
+    for (SimulatedShard shard : others()) {
+      first =
+          first.withHolders(shard.number, (nodes % 2 == 0 ? membersOf(shard) : members()).all());
     }
     return first;
   }
@@ -131,7 +132,10 @@ final class SimulatedMembers {
             .anyMatch(node ->
                 others().stream()
                     .anyMatch(shard -> !shard.replicas.containsKey(node) || shard.isEmptied(node)));
-    if (home.hasLeader() && (mixedRounds == 0 || lacksReplica)) {
+    if (home.hasLeader()
+        && (mixedRounds == 0
+            || lacksReplica
+            || (!home.listeners.isEmpty() && random.nextInt(8) == 0))) {
       stored = firstTable();
     }
   }

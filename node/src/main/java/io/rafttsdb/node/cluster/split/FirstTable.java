@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
  * any. No other class asks whether there is one: until then {@link ShardMap#placement} computes it.
  *
  * <p>Release 0.4.0 reads the table, so it needs no new cluster version, which would wait for a dead
- * member. The leader of shard 0 stores it once every member that answers is upgraded. A node that
- * lacks a replica does not wait for that, since only the table can give it one.
+ * member. The leader of shard 0 stores it once every member that answers is upgraded. No upgraded
+ * node waits for that while some node needs a shard other than shard 0, since only the table can
+ * give it one.
  */
 record FirstTable(ClusterStore store, PeerClient peers, ConfiguredScale configured) {
 
@@ -38,7 +39,7 @@ record FirstTable(ClusterStore store, PeerClient peers, ConfiguredScale configur
     }
     boolean isLeader = applied.home().takesWrites();
     boolean splits = firstGoal(applied).isPresent();
-    if (lacksReplica(applied) || (isLeader && (splits || areAnsweringUpgraded(applied)))) {
+    if (isNeededNow(applied) || (isLeader && (splits || areAnsweringUpgraded(applied)))) {
       store(store.table().confirmed(BARRIER_LIMIT));
       return true;
     }
@@ -53,8 +54,11 @@ record FirstTable(ClusterStore store, PeerClient peers, ConfiguredScale configur
     return configured.firstGoal(shards.members().all().size());
   }
 
-  private boolean lacksReplica(ShardMap shards) {
-    return shards.routes().shards().stream().anyMatch(shard -> shards.replica(shard).isEmpty())
+  private boolean isNeededNow(ShardMap shards) {
+    boolean isNodeJoining = shards.shardCount() > 1 && !shards.members().listeners().isEmpty();
+    boolean lacksReplica =
+        shards.routes().shards().stream().anyMatch(shard -> shards.replica(shard).isEmpty());
+    return (isNodeJoining || lacksReplica)
         && shards.members().contains(shards.self().id())
         && store.table().whyClosed().isEmpty();
   }

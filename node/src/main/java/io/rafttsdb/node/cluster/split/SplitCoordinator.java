@@ -94,7 +94,7 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
       }
       return placement.split() == null ? REST_PAUSE : ACTIVE_PAUSE;
     } catch (StoreUnavailable e) {
-      note("updating the placement table failed; retrying: " + e.getMessage());
+      logOnce("updating the placement table failed; retrying: " + e.getMessage());
     }
     return REST_PAUSE;
   }
@@ -137,10 +137,14 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
     }
   }
 
-  private void note(String text) {
+  private void note(String step) {
+    logOnce("scale-out: " + step);
+  }
+
+  private void logOnce(String text) {
     if (!text.equals(logged)) {
       logged = text;
-      log.info("scale-out: {}", text);
+      log.info("{}", text);
     }
   }
 
