@@ -1,11 +1,24 @@
 /** Elements made by calls, since the page is small enough to do without a framework. */
+import morphdom from "morphdom";
 
-type Child = Node | string | number | null | undefined | false;
+export type Child = Node | string | number | null | undefined | false;
 type Attribute = string | number | boolean | null | undefined | ((event: never) => void);
+
+/** The listeners of each element, by attribute. They are looked up at each event, so that an update can exchange them. */
+const listeners = new WeakMap<EventTarget, Record<string, Attribute>>();
+
+function dispatch(event: Event): void {
+  (listeners.get(event.currentTarget!)?.[`on${event.type}`] as EventListener | undefined)?.(event);
+}
+
+function listen(element: Element, all: Record<string, Attribute>): void {
+  listeners.set(element, all);
+  for (const name of Object.keys(all)) element.addEventListener(name.slice(2), dispatch);
+}
 
 function fill<E extends Element>(element: E, attributes: Record<string, Attribute>, children: Child[]): E {
   for (const [name, value] of Object.entries(attributes)) {
-    if (typeof value === "function") element.addEventListener(name.slice(2), value as unknown as EventListener);
+    if (typeof value === "function") listen(element, { ...listeners.get(element), [name]: value });
     else if (value === true) element.setAttribute(name, "");
     else if (value !== false && value !== null && value !== undefined) element.setAttribute(name, String(value));
   }
@@ -33,6 +46,28 @@ export function put(element: Element, ...children: Child[]): void {
       .filter((child) => child !== null && child !== undefined && child !== false)
       .map((c) => (c instanceof Node ? c : String(c))),
   );
+}
+
+/**
+ * Makes what is in an element look like the children, and touches only what differs, so that focus and selected text stay.
+ *
+ * The children are a pattern, and may never reach the page: make them anew for each call, and keep no reference to them.
+ * An element with a `data-key`, which must be unique below `element`, is only ever matched with one of the same key.
+ */
+export function update(element: Element, ...children: Child[]): void {
+  morphdom(element, h("div", {}, ...children), {
+    childrenOnly: true,
+    getNodeKey: (node) => (node instanceof Element && node.getAttribute("data-key")) || undefined,
+    onBeforeElUpdated: (shown, wanted) => {
+      if (listeners.has(shown) || listeners.has(wanted)) listen(shown, listeners.get(wanted) ?? {});
+      if (shown instanceof HTMLDetailsElement) wanted.toggleAttribute("open", shown.open);
+      // The content security policy forbids to set the attribute `style`, which the library would do if it differed.
+      if (wanted.hasAttribute("style")) {
+        shown.style.cssText = wanted.style.cssText;
+      }
+      return true;
+    },
+  });
 }
 
 export const byId = (id: string): HTMLElement => document.getElementById(id)!;

@@ -1,30 +1,9 @@
-// What needs no browser: links, durations, times, and what is drawn of a curve.
+// Links, durations, times, and what is drawn of a curve.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { build } from "esbuild";
-import { healthy, troubled } from "./placements.mjs";
+import { sources } from "../sources.mjs";
 
-const parts = [
-  "lib/tenant",
-  "metrics/remedies",
-  "lib/format",
-  "lib/labels",
-  "query/link",
-  "query/reduce",
-  "query/quantile",
-  "metrics/families",
-  "cluster/state",
-];
-const { outputFiles } = await build({
-  stdin: {
-    contents: parts.map((part) => `export * from "./src/${part}";`).join("\n"),
-    resolveDir: new URL("..", import.meta.url).pathname,
-  },
-  bundle: true,
-  format: "esm",
-  write: false,
-});
-const page = await import(`data:text/javascript;base64,${Buffer.from(outputFiles[0].contents).toString("base64")}`);
+const page = await sources("lib/format", "lib/labels", "query/link", "query/reduce", "query/quantile");
 
 test("durations are read and written as Prometheus does", () => {
   for (const [text, seconds] of [
@@ -125,54 +104,9 @@ test("quantiles of a native histogram lie in their buckets", () => {
   assert.ok(Number.isNaN(page.quantile({ count: 0, sum: 0, buckets: [] }, 0.5)));
 });
 
-test("a metric is asked for by its type", () => {
-  assert.equal(page.usualQuery("requests_total", "counter"), "rate(requests_total[5m])");
-  assert.equal(page.usualQuery("queue", "gauge"), "queue");
-  assert.equal(page.usualQuery("a.b", "gauge"), '{"a.b"}');
-});
-
 test("numbers shown together have one notation", () => {
   const shown = (...values) => values.map(page.commonFormat(values)).join(" ");
   assert.equal(shown(64_751_824, 36_990_000, 999_999), "64.75M 36.99M 1M");
   assert.equal(shown(0.007998080460689408, -5.13e-4, 0, Infinity, NaN), "0.007998 -0.000513 0 +Inf NaN");
   assert.equal(shown(0.5, 2e-9), "5.000e-1 2.000e-9");
-});
-
-test("the summary of a scaled-out cluster does not depend on this node's own shards", () => {
-  const state = (placement) => ({
-    status: { node: "node6", ready: true, series: 0, blocks: 0, shards: [{ leader: null, piece: null }] },
-    members: placement.nodes.map((node) => ({ ...node, lag: node.lag ?? null })),
-    change: "",
-    placement,
-  });
-  const withShard = (fields) => {
-    const placement = healthy(6, 6);
-    Object.assign(placement.shards[2], fields);
-    return placement;
-  };
-  for (const [placement, mood, text] of [
-    [healthy(6, 6), "good", "All 6 nodes answer"],
-    [troubled(6, 6), "bad", "node5 does not answer"],
-    [withShard({ leader: null }), "bad", "No leader of shard 3, so no writes there"],
-    [withShard({ leader: null, paused: true }), "warn", "Writes are paused while a shard is split"],
-    [withShard({ copies: 2 }), "warn", "Too few copies of shard 3"],
-    [{ ...healthy(6, 6), leader: null }, "bad", "No leader of shard 0, so no rules or moves"],
-  ]) {
-    assert.deepEqual(page.summary(state(placement)), { text, mood });
-    assert.equal(page.isBlank(state(placement)), false);
-  }
-});
-
-test("an address keeps its queries when the tenant changes", () => {
-  assert.equal(page.withTenant("?g0.expr=up&tenant=blog", "shop"), "?g0.expr=up&tenant=shop");
-  assert.equal(page.withTenant("?tenant=blog", ""), "");
-});
-
-test("a metric's remedies reach one tenant, or the series of none", () => {
-  assert.deepEqual(page.reach("m", "team", "a.b"), {
-    rule: String.raw`- {source_labels: ["team", __name__], regex: "a\\.b;m", action: drop}`,
-    selector: '{__name__="m", team="a.b"}',
-  });
-  assert.equal(page.reach("m", "team", "").selector, '{__name__="m", team=""}');
-  assert.equal(page.reach("m", "", "").selector, '{__name__="m"}');
 });
