@@ -79,7 +79,7 @@ export class Panel {
     this.stacked = button("Stacked", () => this.turnTo({ stacked: !this.question.stacked }), { class: "toggle" });
     this.element = h(
       "section",
-      { class: "panel", "aria-label": `Query ${place + 1}` },
+      { class: "panel", tabindex: -1, "aria-label": `Query ${place + 1}` },
       h(
         "div",
         { class: "ask" },
@@ -119,6 +119,11 @@ export class Panel {
     return this.question;
   }
 
+  /** What is typed, which may not have been run. */
+  get text(): string {
+    return this.input.text.trim();
+  }
+
   /** Whether the graph has no curve, or its first one begins later than the range. */
   get isGrowing(): boolean {
     return this.answer?.kind === "curves" && (this.answer.curves.length === 0 || Number.isNaN(this.answer.values[0]));
@@ -126,6 +131,12 @@ export class Panel {
 
   focus(): void {
     this.input.focus();
+  }
+
+  /** The keyboard goes on from here. The editor is not focused, since a phone would cover the result with its keys. */
+  reveal(): void {
+    this.element.focus({ preventScroll: true });
+    this.element.scrollIntoView({ block: "nearest" });
   }
 
   /** Asks for what an address says. */

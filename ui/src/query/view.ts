@@ -3,7 +3,7 @@ import { button, h, put } from "../lib/dom";
 import { tenant, withTenant } from "../lib/tenant";
 import type { Consistency } from "./asker";
 import { past } from "./history";
-import { type Question, readLink, type Span, type State, writeLink } from "./link";
+import { type Question, readLink, type Span, writeLink } from "./link";
 import { Panel } from "./panel";
 import { Times } from "./times";
 
@@ -36,6 +36,7 @@ const blank = (): Question => ({ expression: "", tab: "graph", stacked: false })
 export class QueryView {
   readonly element = h("div", { class: "queries" });
   private panels: Panel[] = [];
+  private sought: Panel | null = null; // is yet to be scrolled to
   private isLed = true;
   private address: string | null = null; // of what is shown
   private readonly list = h("div");
@@ -54,7 +55,7 @@ export class QueryView {
       h(
         "p",
         { class: "below" },
-        button("Add a query", () => this.add()),
+        button("Add a query", () => this.add().focus()),
         h("span", { class: "quiet" }, HELP),
       ),
     );
@@ -89,10 +90,15 @@ export class QueryView {
     else this.runAll();
   }
 
-  /** Asks this in the first panel. */
-  ask(expression: string): void {
-    this.write({ questions: [{ ...blank(), expression }], span: this.span });
-    this.open();
+  /**
+   * Shows a graph of the expression beside the queries that are open, and scrolls to it. With `at`, in seconds since 1970, it shows
+   * the table for that time, which becomes the time of all queries.
+   */
+  ask(expression: string, at?: number): void {
+    this.follow();
+    const isFirstVisit = readLink(location.search).questions.length === 0;
+    const spare = this.panels.find(({ text }) => text === "" || (isFirstVisit && text === EXAMPLES[0][1]));
+    this.place(expression.trim(), spare, at);
   }
 
   consistency(): Consistency {
@@ -118,14 +124,37 @@ export class QueryView {
   redraw(): void {
     this.times.show(this.span);
     for (const panel of this.panels) panel.draw();
+    this.reveal();
   }
 
   focus(): void {
     this.panels[0]?.focus();
   }
 
+  /** One example takes the place of another. */
   private example(name: string, query: string): HTMLElement {
-    return button(name, () => this.ask(query), { title: query });
+    const isSpare = ({ text }: Panel) => text === "" || EXAMPLES.some(([, each]) => each === text);
+    return button(name, () => this.place(query, this.panels.find(isSpare)), { title: query });
+  }
+
+  private place(expression: string, spare: Panel | undefined, at?: number): void {
+    const panel = this.panels.find(({ text }) => text === expression) ?? spare ?? this.add();
+    panel.show({ ...panel.state, expression, tab: at === undefined ? "graph" : "table" });
+    if (at === undefined) {
+      this.write();
+      panel.run();
+    } else {
+      this.choose({ ...this.span, end: at });
+    }
+    this.sought = panel;
+    this.reveal();
+  }
+
+  /** Another view asks while this one is not on the page, so this may have to wait for the next `redraw`. */
+  private reveal(): void {
+    if (!this.sought?.element.isConnected) return;
+    this.sought.reveal();
+    this.sought = null;
   }
 
   private panel(question: Question, place: number): Panel {
@@ -139,18 +168,18 @@ export class QueryView {
     });
   }
 
-  private add(): void {
+  private add(): Panel {
     const panel = this.panel(blank(), this.panels.length);
     this.panels.push(panel);
     this.list.append(panel.element);
-    panel.focus();
+    return panel;
   }
 
   private remove(panel: Panel): void {
     this.panels = this.panels.filter((each) => each !== panel);
     panel.element.remove();
     this.write();
-    if (this.panels.length === 0) this.add();
+    if (this.panels.length === 0) this.add().focus();
   }
 
   private between(from: number, to: number): void {
@@ -179,7 +208,8 @@ export class QueryView {
     }, FIRST_PAUSE_MS);
   }
 
-  private write(state: State = { questions: this.panels.map((panel) => panel.state), span: this.span }): void {
+  private write(): void {
+    const state = { questions: this.panels.map((panel) => panel.state), span: this.span };
     const address = location.pathname + withTenant(writeLink(state));
     if (address !== location.pathname + location.search) history.pushState(null, "", address + location.hash);
     this.address = location.search;
