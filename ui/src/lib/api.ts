@@ -9,6 +9,8 @@ export class Refusal extends Error {
     words: string,
     /** It can't answer now, because of others. */
     readonly isUnavailable = false,
+    /** Of HTTP. */
+    readonly status = isUnavailable ? 503 : 400,
   ) {
     super(words);
   }
@@ -19,24 +21,36 @@ export class NoAnswer extends Error {}
 
 const PATIENCE_MS = 130_000; // a query may take two minutes
 
-export async function get(path: string, signal?: AbortSignal): Promise<Response> {
+export const get = (path: string, signal?: AbortSignal): Promise<Response> => request(path, { headers: tenantHeader }, signal);
+
+/** Any request. It fails with a {@link Refusal} or with {@link NoAnswer}, unless it is aborted. */
+export async function request(path: string, options: RequestInit, signal?: AbortSignal): Promise<Response> {
   const patience = AbortSignal.timeout(PATIENCE_MS);
   let answer: Response;
   try {
-    answer = await fetch(path, { headers: tenantHeader, signal: signal ? AbortSignal.any([signal, patience]) : patience });
+    answer = await fetch(path, { ...options, signal: signal ? AbortSignal.any([signal, patience]) : patience });
   } catch (failure) {
-    if (signal?.aborted) throw failure;
+    if (signal?.aborted && signal.reason?.name !== "TimeoutError") throw failure;
     throw new NoAnswer("No answer from this node");
   }
   if (answer.ok) return answer;
-  const text = await answer.text();
-  let words = text.trim();
+  throw await failureOf(answer);
+}
+
+async function failureOf(answer: Response): Promise<Error> {
+  const { status } = answer;
+  // No node answers with a web page or with these two statuses, but a proxy does whose node is gone.
+  const isPage = answer.headers.get("Content-Type")?.startsWith("text/html");
+  if (status === 502 || status === 504 || (status === 503 && isPage)) {
+    return new NoAnswer(`No answer from this node: a proxy before it gave status ${status}`);
+  }
+  let words = isPage ? "" : (await answer.text().catch(() => "")).trim();
   try {
-    words = JSON.parse(text).error ?? words;
+    words = JSON.parse(words).error ?? words;
   } catch {
     // plain text, then
   }
-  throw new Refusal(words || `status ${answer.status}`, answer.status === 503);
+  return new Refusal(words || `status ${status}`, status === 503, status);
 }
 
 type Parameters = Record<string, string | number | string[]>;
@@ -63,9 +77,9 @@ export interface Vector {
   result: { metric: Labels; value: [number, string] }[];
 }
 
-/** The values of an instant query. */
+/** The values of an instant query that the page asks for itself, which does not count as reading a metric. */
 export async function values(query: string, more: Parameters = {}): Promise<{ metric: Labels; value: number }[]> {
-  const { result } = await askData<Vector>("query", { query, ...more });
+  const { result } = await askData<Vector>("query", { query, lookup: "true", ...more });
   return result.map(({ metric, value }) => ({ metric, value: toNumber(value[1]) }));
 }
 
