@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores the first placement table of a new cluster, or of one that an earlier release left without
- * any. No other class asks whether there is one: until then {@link ShardMap#placement} computes it.
+ * any. Until then {@link ShardMap#placement} computes it, so a running node always has a table.
  *
  * <p>Release 0.4.0 reads the table, so it needs no new cluster version, which would wait for a dead
  * member. The leader of shard 0 stores it once every member that answers is upgraded. No upgraded
