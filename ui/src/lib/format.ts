@@ -40,27 +40,37 @@ export function roughly(seconds: number): string {
   return `${Math.round(seconds / size)} ${name}`;
 }
 
-const PREFIXES = ["", "k", "M", "G", "T", "P", "E"];
+export const PREFIXES = ["", "k", "M", "G", "T", "P", "E"];
 
 /** Four digits and a prefix. */
 export function short(value: number, digits = 4): string {
   if (!Number.isFinite(value) || value === 0) return plain(value);
-  const size = Math.abs(value);
-  if (size < 0.001) return value.toExponential(2).replace(/\.?0+e/, "e");
-  const power = size < 1000 ? 0 : Math.min(PREFIXES.length - 1, Math.floor(Math.log10(size) / 3));
-  if (power === PREFIXES.length - 1 && size >= 1e21) return value.toExponential(2);
-  return Number((value / 1000 ** power).toPrecision(digits)) + PREFIXES[power];
+  const rounded = Number(value.toPrecision(digits)); // 999,999 has to become 1M, not 1000k
+  const size = Math.abs(rounded);
+  if (size < 0.001 || size >= 1e21) return value.toExponential(2).replace(/\.?0+e/, "e");
+  const power = size < 1000 ? 0 : Math.floor(Number(size.toExponential().split("e")[1]) / 3);
+  return Number((rounded / 1000 ** power).toPrecision(digits)) + PREFIXES[power];
 }
 
-/** One notation, of four digits, for numbers shown together: if any of them needs an exponent, all get one. */
+/** Whether two numbers differ by no more than the rounding of a computation. */
+export const isFlat = (low: number, high: number): boolean => high - low <= 1e-13 * Math.max(Math.abs(low), Math.abs(high));
+
+/**
+ * One notation for numbers shown together: if any of them needs an exponent, all get one. It has four digits, or more if the
+ * numbers are too close to each other for that.
+ */
 export function commonFormat(values: number[]): (value: number) => string {
   const hasDigits = (value: number) => Number.isFinite(value) && value !== 0;
   const needsExponent = values.filter(hasDigits).some((value) => Math.abs(value) < 1e-6 || Math.abs(value) >= 1e21);
+  const finite = values.filter(Number.isFinite);
+  const [low, high] = [Math.min(...finite), Math.max(...finite)];
+  const closeness = finite.length === 0 || isFlat(low, high) ? 1 : Math.max(-low, high) / (high - low);
+  const digits = Math.max(4, Math.ceil(Math.log10(closeness)) + 2);
   return (value) => {
     if (!hasDigits(value)) return plain(value);
-    if (needsExponent) return value.toExponential(3);
-    const rounded = Number(value.toPrecision(4));
-    return Math.abs(rounded) < 1 ? String(rounded) : short(rounded);
+    if (needsExponent) return value.toExponential(digits - 1);
+    const rounded = Number(value.toPrecision(digits));
+    return Math.abs(rounded) < 1 ? String(rounded) : short(rounded, digits);
   };
 }
 
@@ -90,31 +100,38 @@ export function zoned(seconds: number): Date {
   return utc ? new Date(date.getTime() + date.getTimezoneOffset() * 60_000) : date;
 }
 
-const two = (value: number) => String(value).padStart(2, "0");
+/** `2026-12-21 23:59:00`, or with milliseconds if there are any. */
+export function exactTime(seconds: number, asUtc = utc): string {
+  const ms = Math.round(seconds * 1000);
+  const date = new Date(asUtc ? ms : ms - new Date(ms).getTimezoneOffset() * 60_000);
+  return Number.isNaN(date.getTime())
+    ? String(seconds)
+    : date
+        .toISOString()
+        .replace("T", " ")
+        .replace(/(\.000)?Z/, "");
+}
 
 /** `2026-12-21 23:59:00` */
-export function time(seconds: number): string {
-  const date = zoned(seconds);
-  return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${clock(seconds)}`;
-}
+export const time = (seconds: number): string => exactTime(Math.floor(seconds));
 
-export function clock(seconds: number): string {
-  const date = zoned(seconds);
-  return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
-}
+export const clock = (seconds: number): string => time(seconds).slice(-8);
 
-/** The reverse of {@link time}, with parts left out; also seconds since 1970 and RFC 3339. Null if it is none. */
+const YEAR_10000 = 253_402_300_800;
+const TIME = /^(\d{4})-(\d\d?)-(\d\d?)(?:[ T](\d\d?):(\d\d)(?::(\d\d)(\.\d+)?)?)?(Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)?$/;
+
+/** The reverse of {@link exactTime}, with parts left out; also seconds since 1970 and RFC 3339. Null if there is no such time. */
 export function parseTime(text: string, asUtc = utc): number | null {
   const clean = text.trim();
-  if (/^\d{9,}(\.\d+)?$/.test(clean)) return Number(clean);
-  const parts = /^(\d{4})-(\d\d?)-(\d\d?)(?:[ T](\d\d?):(\d\d)(?::(\d\d)(?:\.\d+)?)?)?(Z|[+-]\d\d:\d\d)?$/.exec(clean);
+  if (/^\d{9,}(\.\d+)?$/.test(clean)) return Number(clean) < YEAR_10000 ? Number(clean) : null;
+  const parts = TIME.exec(clean);
   if (!parts) return null;
-  if (parts[7]) return Date.parse(clean.replace(" ", "T")) / 1000;
-  const [year, month, day, hour, minute, second] = parts.slice(1, 7).map((part) => Number(part ?? 0));
-  const at = asUtc
-    ? Date.UTC(year, month - 1, day, hour, minute, second)
-    : new Date(year, month - 1, day, hour, minute, second).getTime();
-  return Number.isNaN(at) ? null : at / 1000;
+  const [month, day, hour, minute, second] = parts.slice(2, 7).map((part = "") => part.padStart(2, "0"));
+  const [fraction = "", zone = asUtc ? "Z" : ""] = parts.slice(7);
+  const fields = `${parts[1]}-${month}-${day}T${hour}:${minute}:${second}`;
+  // JavaScript rolls 30 February, or the hour that summer time skips, over into another time. That one reads differently.
+  const written = exactTime(Date.parse(fields + (zone && "Z")) / 1000, zone !== "");
+  return written === fields.replace("T", " ") ? Date.parse(fields + fraction + zone) / 1000 : null;
 }
 
 /** A measured time, from microseconds to days. */
