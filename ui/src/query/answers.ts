@@ -17,6 +17,8 @@ export interface Grid {
 /** Lower and upper end of a bucket, and how many observations are in it. */
 export type Bucket = [low: number, high: number, count: number];
 
+export const timeAt = ({ start, step }: Grid, place: number): number => start + step * place;
+
 export interface Histogram {
   count: number;
   sum: number;
@@ -45,6 +47,15 @@ export interface Curves extends Told {
   histograms: number;
 }
 
+export const valuesOf = ({ values, grid }: Curves, curve: number): Float64Array =>
+  values.subarray(curve * grid.size, (curve + 1) * grid.size);
+
+/** Null where the curve has no sample, which is not the same as a sample of NaN. */
+export function sampleOf({ values, grid, curves }: Curves, curve: number, place: number): number | null {
+  const value = values[curve * grid.size + place];
+  return place >= 0 && (!Number.isNaN(value) || curves[curve].nans.includes(place)) ? value : null;
+}
+
 export interface Row {
   labels: Labels;
   /** One of an instant vector, several of a range; each with its time. */
@@ -60,7 +71,8 @@ export interface Rows extends Told {
 export interface Failure {
   kind: "failure";
   message: string;
-  reason: "no answer" | "unavailable" | "refused";
+  /** Of HTTP; null if no answer came. */
+  status: number | null;
 }
 
 export type Answer = Curves | Rows;

@@ -16,7 +16,7 @@ function started(): Worker {
   });
   worker.addEventListener("error", () => {
     for (const tell of waiting.values())
-      tell({ kind: "failure", message: "The page's worker.js does not run", reason: "refused" });
+      tell({ kind: "failure", message: "The page's worker.js could not be loaded from this node", status: null });
     waiting.clear();
     worker = null;
   });
@@ -28,12 +28,8 @@ function put(address: string, grid: Grid | null, signal: AbortSignal): Promise<A
   return new Promise((done, failed) => {
     waiting.set(id, (answer) => {
       if (answer.kind !== "failure") done(answer);
-      else
-        failed(
-          answer.reason === "no answer"
-            ? new NoAnswer(answer.message)
-            : new Refusal(answer.message, answer.reason === "unavailable"),
-        );
+      else if (answer.status === null) failed(new NoAnswer(answer.message));
+      else failed(new Refusal(answer.message, answer.status === 503, answer.status));
     });
     signal.addEventListener("abort", () => started().postMessage({ cancel: id }));
     started().postMessage({ id, address, grid } satisfies Asked);

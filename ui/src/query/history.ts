@@ -52,7 +52,7 @@ export function historyButton(choose: (expression: string) => void): HTMLElement
     fill();
     const { bottom, right } = opener.getBoundingClientRect();
     menu.style.top = `${bottom + 4}px`;
-    menu.style.right = `${Math.max(8, document.documentElement.clientWidth - right)}px`;
+    menu.style.left = `${Math.max(8, right - menu.offsetWidth)}px`;
     search.focus();
   });
   return h("span", {}, opener, menu);

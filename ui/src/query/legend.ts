@@ -1,212 +1,193 @@
 /** The series of a graph: which color each has, its values, and what is hidden. */
-import { button, growing, h, put } from "../lib/dom";
+import type { Labels } from "../lib/api";
+import { button, type Child, h, update } from "../lib/dom";
 import { clock, commonFormat, many, plain } from "../lib/format";
-import { compare, seriesElement, seriesText } from "../lib/labels";
-import type { Curves } from "./answers";
-import { valuesOf } from "./graph";
+import { seriesElement, seriesText } from "../lib/labels";
+import { type Curves, sampleOf, timeAt, valuesOf } from "./answers";
+import { commonLabels, nothing, type Order, sortingHead } from "./parts";
+import { byNumber, RowList } from "./rows";
 
 export interface Listener {
-  chosen(hidden: Set<number>): void;
+  /** Curves were hidden or shown. */
+  chosen(): void;
   stressed(curve: number | null): void;
 }
 
 type Column = "last" | "low" | "high";
 
-interface Extent {
-  /** Where the newest value is. */
-  last: number;
-  low: number;
-  high: number;
+interface Entry extends Record<Column, number> {
+  key: string;
+  curve: number;
+  labels: Labels;
+  color: string;
+  lastPlace: number;
 }
 
-function extent(values: Float64Array): Extent {
-  let [last, low, high] = [-1, NaN, NaN];
+function entryOf(answer: Curves, curve: number, color: string): Entry {
+  const { labels, nans } = answer.curves[curve];
+  const values = valuesOf(answer, curve);
+  let [lastPlace, low, high] = [nans.at(-1) ?? -1, NaN, NaN];
   for (let place = 0; place < values.length; place++) {
     const value = values[place];
     if (Number.isNaN(value)) continue;
-    last = place;
+    if (place > lastPlace) lastPlace = place;
     if (!(value >= low)) low = value;
     if (!(value <= high)) high = value;
   }
-  return { last, low, high };
+  return { key: seriesText(labels), curve, labels, color, lastPlace, last: values[lastPlace] ?? NaN, low, high };
 }
 
 export class Legend {
-  readonly element = h("div", { class: "legend" });
-  private cells = new Map<number, HTMLElement>();
-  private buttons = new Map<number, HTMLElement>();
-  private extents: Extent[] = [];
-  private format = plain;
+  private readonly above = h("div");
+  private readonly head = h("thead");
+  private readonly rows = new RowList<Entry>((entry, isGone) => this.row(entry, isGone));
+  private readonly signs = h("p", { class: "signs quiet" }, "▲ marks +Inf and ▼ marks -Inf. NaN leaves a gap.");
+  private readonly table = h("table", {}, this.head, this.rows.element);
+  readonly element = h("div", { class: "legend" }, this.above, this.table, this.signs);
   private answer: Curves | null = null;
-  private readonly newest = button("", () => this.sort("last"));
-  private readonly heads: Record<Column, HTMLElement> = {
-    last: h("th", { class: "number", scope: "col" }, this.newest),
-    low: h(
-      "th",
-      { class: "number extra", scope: "col" },
-      button("Min", () => this.sort("low")),
-    ),
-    high: h(
-      "th",
-      { class: "number extra", scope: "col" },
-      button("Max", () => this.sort("high")),
-    ),
-  };
-  private sorted: { by: Column; isDown: boolean } | null = null;
-  private list = () => {}; // makes the rows anew
-  private hidden = new Set<number>();
-  private readonly hiddenKeys = new Set<string>();
+  private entries: Entry[] = [];
+  private names: string[] = [];
+  private format = plain;
+  private order: Order<Column> | null = null;
+  private hidden = new Set<string>();
+  private stressedKey: string | null = null;
   private place: number | null = null;
 
   constructor(private readonly listener: Listener) {}
 
-  /** What was hidden belongs to another query. */
-  forget(): void {
-    this.hiddenKeys.clear();
-    this.sorted = null;
+  /** The curves that are not hidden. A series stays hidden when the same is asked again. */
+  get shown(): number[] {
+    return this.entries.filter(({ key }) => !this.hidden.has(key)).map(({ curve }) => curve);
   }
 
-  /** Returns what is not hidden: a series stays so when the same is asked again. */
-  show(answer: Curves, colors: string[], drawn: number[]): number[] {
+  /** The curve whose row is pointed at. */
+  get stressed(): number | null {
+    return this.entries.find(({ key }) => key === this.stressedKey)?.curve ?? null;
+  }
+
+  /** What was hidden and sorted belongs to another query. */
+  forget(): void {
+    this.hidden.clear();
+    this.order = null;
+    this.stressedKey = null;
+    this.rows.show([]);
+  }
+
+  show(answer: Curves, drawn: number[], colors: string[], { common, names }: { common: Labels; names: string[] }): void {
     this.answer = answer;
-    this.hidden = new Set(drawn.filter((curve) => this.hiddenKeys.has(seriesText(answer.curves[curve].labels))));
-    if (this.hidden.size === drawn.length) this.hidden.clear();
+    this.names = names;
     this.place = null;
-    this.extents = [];
-    for (const curve of drawn) this.extents[curve] = extent(valuesOf(answer, curve));
-    this.format = commonFormat(this.extents.flatMap(({ last, low, high }, curve) => [valuesOf(answer, curve)[last], low, high]));
-    const { common, names } = compare(answer.curves.map((curve) => curve.labels));
-    const body = h("tbody");
-    const isCommon = Object.keys(common).length > 0;
-    put(
-      this.element,
-      isCommon && h("p", { class: "common" }, h("span", { class: "quiet" }, "Common labels: "), seriesElement(common)),
+    this.entries = drawn.map((curve) => entryOf(answer, curve, colors[curve]));
+    const extremes = this.entries.flatMap(({ last, low, high }) => [last, low, high]);
+    this.format = commonFormat(extremes);
+    this.table.hidden = drawn.length === 0;
+    this.signs.hidden = extremes.every(Number.isFinite) && drawn.every((curve) => answer.curves[curve].nans.length === 0);
+    update(
+      this.above,
+      drawn.length > 0 ? commonLabels(common) : nothing("No data in this time range.", "Try a longer range or another end."),
+    );
+    this.showHead();
+    this.rows.refresh(this.sorted());
+  }
+
+  /** Shows the values of a time, or the newest. It follows the pointer, so it touches nothing else. */
+  at(place: number | null): void {
+    if (place === this.place) return;
+    this.place = place;
+    this.showHead();
+    this.rows.each((entry, row) => {
+      const { title, content } = this.reading(entry);
+      row.cells[2].title = title;
+      update(row.cells[2], ...content);
+    });
+  }
+
+  private showHead(): void {
+    const head = (text: string, by: Column, kind: string) => sortingHead(text, by, this.order, () => this.sort(by), kind);
+    update(
+      this.head,
       h(
-        "table",
+        "tr",
         {},
-        h(
-          "thead",
-          {},
-          h(
-            "tr",
-            {},
-            h("th", { scope: "col" }, h("span", { class: "unseen" }, "Shown")),
-            h("th", { scope: "col" }, many(drawn.length, "series", "series")),
-            ...Object.values(this.heads),
-          ),
-        ),
-        body,
+        h("th", { scope: "col" }, h("span", { class: "unseen" }, "Shown")),
+        h("th", { scope: "col" }, many(this.entries.length, "series", "series")),
+        head(this.place === null ? "Last" : clock(timeAt(this.answer!.grid, this.place)), "last", "number"),
+        head("Min", "low", "number extra"),
+        head("Max", "high", "number extra"),
       ),
     );
-    this.head();
-    this.list = () => {
-      this.cells = new Map();
-      this.buttons = new Map();
-      const order = this.order(drawn);
-      growing(order.length, (row) => this.row(order[row], drawn, colors[order[row]], names), body);
-    };
-    this.list();
-    return drawn.filter((curve) => !this.hidden.has(curve));
   }
 
   private sort(by: Column): void {
-    this.sorted = { by, isDown: this.sorted?.by === by ? !this.sorted.isDown : true };
-    this.list();
+    this.order = { by, isDown: this.order?.by === by ? !this.order.isDown : true };
+    this.showHead();
+    this.rows.show(this.sorted());
   }
 
-  private order(drawn: number[]): number[] {
-    const { sorted, extents } = this;
-    for (const [name, head] of Object.entries(this.heads)) {
-      head.setAttribute("aria-sort", name !== sorted?.by ? "none" : sorted.isDown ? "descending" : "ascending");
-    }
-    if (!sorted) return drawn;
-    const value = (curve: number) => {
-      const { last, low, high } = extents[curve];
-      return sorted.by === "last" ? (valuesOf(this.answer!, curve)[last] ?? NaN) : sorted.by === "low" ? low : high;
-    };
-    const there = drawn.filter((curve) => !Number.isNaN(value(curve)));
-    there.sort((a, b) => (value(a) < value(b) === sorted.isDown ? 1 : -1) * Number(value(a) !== value(b)));
-    return [...there, ...drawn.filter((curve) => Number.isNaN(value(curve)))];
+  private sorted(): Entry[] {
+    const { order, entries } = this;
+    return order ? entries.toSorted((a, b) => byNumber(a[order.by], b[order.by], order.isDown)) : entries;
   }
 
-  private row(curve: number, drawn: number[], color: string, names: string[]): Element {
-    const { labels } = this.answer!.curves[curve];
-    const swatch = button("", () => this.toggle(curve), {
+  private row(entry: Entry, isGone: boolean): HTMLElement {
+    const { key } = entry;
+    const swatch = button("", () => this.toggle(key), {
       class: "swatch",
-      "aria-pressed": String(!this.hidden.has(curve)),
-      "aria-label": `Show ${seriesText(labels)}`,
+      "aria-pressed": String(!this.hidden.has(key)),
+      "aria-label": `Show ${key}`,
       title: "Hide or show",
     });
-    swatch.style.color = color;
+    swatch.style.color = entry.color;
     const name = button(
-      seriesElement(labels, names),
-      (event) => (event.ctrlKey || event.metaKey ? this.toggle(curve) : this.isolate(curve, drawn)),
-      {
-        class: "name",
-        title: `${seriesText(labels)}\n\nClick: only this one, or all again. Ctrl: hide or show.`,
-      },
+      seriesElement(entry.labels, this.names),
+      (event) => (event.ctrlKey || event.metaKey || isGone ? this.toggle(key) : this.isolate(key)),
+      { class: "name", title: `${key}\n\nClick: only this one, or all again. Ctrl: hide or show.` },
     );
-    const cell = h("td", { class: "number" });
-    this.cells.set(curve, cell);
-    this.buttons.set(curve, swatch);
-    this.fill(curve);
-    const { low, high } = this.extents[curve];
-    const row = h(
+    const { title, content } = isGone ? { title: "Not in the newest answer", content: ["gone"] } : this.reading(entry);
+    return h(
       "tr",
-      { onpointerenter: () => this.listener.stressed(curve), onpointerleave: () => this.listener.stressed(null) },
+      {
+        class: this.hidden.has(key) && "off",
+        onpointerenter: () => this.stress(key),
+        onpointerleave: () => this.stress(null),
+        onfocusin: ({ target }: FocusEvent) => (target as Element).matches(":focus-visible") && this.stress(key),
+        onfocusout: () => this.stressedKey === key && this.stress(null),
+      },
       h("td", {}, swatch),
       h("td", {}, name),
-      cell,
-      h("td", { class: "number extra", title: plain(low) }, Number.isNaN(low) ? "" : this.format(low)),
-      h("td", { class: "number extra", title: plain(high) }, Number.isNaN(high) ? "" : this.format(high)),
+      h("td", { class: "number", title }, ...content),
+      ...[entry.low, entry.high].map((value) => h("td", { class: "number extra", title: plain(value) }, this.format(value))),
     );
-    row.classList.toggle("off", this.hidden.has(curve));
-    return row;
   }
 
-  private toggle(curve: number): void {
-    if (!this.hidden.delete(curve)) this.hidden.add(curve);
+  /** The value that is pointed at, or the last one, with its time if the series has ended. */
+  private reading({ curve, lastPlace }: Entry): { title: string; content: Child[] } {
+    const answer = this.answer!;
+    const value = sampleOf(answer, curve, this.place ?? lastPlace);
+    if (value === null) return { title: "", content: ["–"] };
+    const hasEnded = this.place === null && lastPlace < answer.grid.size - 1;
+    const ended = hasEnded && h("span", { class: "quiet" }, `${clock(timeAt(answer.grid, lastPlace))} `);
+    return { title: plain(value), content: [ended, this.format(value)] };
+  }
+
+  private stress(key: string | null): void {
+    this.stressedKey = key;
+    this.listener.stressed(this.stressed);
+  }
+
+  private toggle(key: string): void {
+    if (!this.hidden.delete(key)) this.hidden.add(key);
     this.changed();
   }
 
-  private isolate(curve: number, drawn: number[]): void {
-    const isAlone = !this.hidden.has(curve) && this.hidden.size === drawn.length - 1;
-    this.hidden = new Set(isAlone ? [] : drawn.filter((each) => each !== curve));
+  private isolate(key: string): void {
+    const isAlone = !this.hidden.has(key) && this.shown.length === 1;
+    this.hidden = new Set(isAlone ? [] : this.entries.map((entry) => entry.key).filter((each) => each !== key));
     this.changed();
   }
 
   private changed(): void {
-    for (const [curve, swatch] of this.buttons) {
-      swatch.setAttribute("aria-pressed", String(!this.hidden.has(curve)));
-      swatch.closest("tr")!.classList.toggle("off", this.hidden.has(curve));
-    }
-    this.hiddenKeys.clear();
-    for (const curve of this.hidden) this.hiddenKeys.add(seriesText(this.answer!.curves[curve].labels));
-    this.listener.chosen(this.hidden);
-  }
-
-  /** Shows the values of a time, or the newest. */
-  at(place: number | null): void {
-    if (place === this.place || !this.answer || this.cells.size === 0) return;
-    this.place = place;
-    this.head();
-    for (const curve of this.cells.keys()) this.fill(curve);
-  }
-
-  private head(): void {
-    const { grid } = this.answer!;
-    this.newest.textContent = this.place === null ? "Last" : clock(grid.start + this.place * grid.step);
-  }
-
-  private fill(curve: number): void {
-    const answer = this.answer!;
-    const place = this.place ?? this.extents[curve].last;
-    const value = place < 0 ? NaN : valuesOf(answer, curve)[place];
-    const isNothing = Number.isNaN(value) && !answer.curves[curve].nans.includes(place);
-    const isOver = this.place === null && place >= 0 && place < answer.grid.size - 1; // the series ended before
-    const ended = isOver && h("span", { class: "quiet" }, `${clock(answer.grid.start + place * answer.grid.step)} `);
-    const cell = this.cells.get(curve)!;
-    cell.title = isNothing ? "" : plain(value);
-    put(cell, ended, isNothing ? "–" : this.format(value));
+    this.rows.draw();
+    this.listener.chosen();
   }
 }

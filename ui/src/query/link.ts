@@ -1,5 +1,5 @@
 /** The state of the queries in the page's address, with the names that Prometheus's own page uses, so that links to it open here. */
-import { duration, parseDuration, parseTime } from "../lib/format";
+import { duration, exactTime, parseDuration, parseTime } from "../lib/format";
 
 export interface Question {
   expression: string;
@@ -22,10 +22,22 @@ export interface State {
 export const RANGE_FIRST = 3600;
 
 const utcTime = (text: string | null) => (text ? parseTime(text, true) : null);
-const durationOf = (text: string | null) => {
-  const seconds = text ? parseDuration(text) : null;
-  return seconds && seconds > 0 ? seconds : null;
-};
+
+/** A duration in whole milliseconds, as a node counts them, from `least` seconds to a hundred years. Otherwise null. */
+function durationOf(text: string | null, least: number): number | null {
+  const seconds = Math.round((parseDuration(text ?? "") ?? 0) * 1000) / 1000;
+  return seconds >= least && seconds <= 100 * 31_536_000 ? seconds : null;
+}
+
+export const parseRange = (text: string | null): number | null => durationOf(text, 1);
+export const parseStep = (text: string | null): number | null => durationOf(text, 0.001);
+
+/** The end that a link gives, if it is no time. */
+export function unreadEnd(search: string): string | null {
+  const all = new URLSearchParams(search);
+  const text = all.get("g0.end_input") || all.get("g0.moment_input");
+  return text && utcTime(text) === null ? text : null;
+}
 
 export function readLink(search: string, hash = ""): State {
   const all = new URLSearchParams(search);
@@ -42,14 +54,14 @@ export function readLink(search: string, hash = ""): State {
   const earlier = new URLSearchParams(hash.slice(1)); // links of this page as it was before
   if (questions.length === 0 && earlier.has("q")) {
     questions.push({ expression: earlier.get("q")!, tab: "graph", stacked: false });
-    return { questions, span: { range: durationOf(earlier.get("range")) ?? RANGE_FIRST, end: null, step: null } };
+    return { questions, span: { range: parseRange(earlier.get("range")) ?? RANGE_FIRST, end: null, step: null } };
   }
   return {
     questions,
     span: {
-      range: durationOf(get(0, "range_input")) ?? RANGE_FIRST,
+      range: parseRange(get(0, "range_input")) ?? RANGE_FIRST,
       end: utcTime(get(0, "end_input")) ?? utcTime(get(0, "moment_input")),
-      step: durationOf(get(0, "step_input")) ?? (get(0, "res_type") === "fixed" ? durationOf(get(0, "res_step")) : null),
+      step: parseStep(get(0, "step_input")) ?? (get(0, "res_type") === "fixed" ? parseStep(get(0, "res_step")) : null),
     },
   };
 }
@@ -62,7 +74,7 @@ export function writeLink({ questions, span }: State): string {
     set("tab", tab);
     if (stacked) set("display_mode", "stacked");
     set("range_input", duration(span.range));
-    if (span.end !== null) set(tab === "graph" ? "end_input" : "moment_input", utc(span.end));
+    if (span.end !== null) set(tab === "graph" ? "end_input" : "moment_input", exactTime(span.end, true));
     if (span.step !== null) {
       set("res_type", "fixed");
       set("res_step", String(span.step));
@@ -70,5 +82,3 @@ export function writeLink({ questions, span }: State): string {
   });
   return all.size > 0 ? `?${all}` : "";
 }
-
-const utc = (seconds: number) => new Date(seconds * 1000).toISOString().slice(0, 19).replace("T", " ");

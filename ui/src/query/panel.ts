@@ -1,26 +1,23 @@
-/** One query with its answer. */
-import { askData, NoAnswer, Refusal } from "../lib/api";
-import { button, h, put } from "../lib/dom";
-import { clock, duration, many } from "../lib/format";
+/** One query: its controls, its running, and whether the result that is shown still belongs to it. */
+import { askData } from "../lib/api";
+import { button, h, put, update } from "../lib/dom";
+import { clock, duration, many, time } from "../lib/format";
 import { icon } from "../lib/icons";
-import { compare } from "../lib/labels";
-import type { Answer, Curves } from "./answers";
+import { explain, troubleOf } from "../lib/trouble";
+import type { Answer } from "./answers";
 import { askInstant, askRange, type Consistency } from "./asker";
-import { Colors } from "./colors";
-import { Graph, type Listener as GraphListener, valuesOf } from "./graph";
+import type { Zoom } from "./gestures";
 import { historyButton, remember } from "./history";
 import { Input } from "./input";
-import { Legend } from "./legend";
 import type { Question, Span } from "./link";
-import { Table } from "./table";
+import { Result } from "./result";
+import { steadily } from "./rows";
 import { gridOf, momentOf } from "./times";
 import { trace } from "./trace";
 
-const CURVES_MAX = 200; // that one can still tell apart, if at all
 const AGE_WARNING = "this answer may be"; // of a node without a leader
 
-export interface Listener extends Pick<GraphListener, "span" | "wider"> {
-  span(from: number, to: number): void;
+export interface Listener extends Zoom {
   /** Something that the address has to tell. */
   changed(): void;
   removed(panel: Panel): void;
@@ -29,47 +26,44 @@ export interface Listener extends Pick<GraphListener, "span" | "wider"> {
   consistency(): Consistency;
 }
 
+/** What a query was run with. */
+interface Run {
+  expression: string;
+  tab: Question["tab"];
+  span: Span;
+  consistency: Consistency;
+}
+
+interface Answered extends Run {
+  answer: Answer;
+  at: number;
+  tookMs: number;
+}
+
+const isSameSpan = (a: Span, b: Span) => a.range === b.range && a.end === b.end && a.step === b.step;
+
 export class Panel {
   readonly element: HTMLElement;
   private readonly input: Input;
   private readonly told = h("p", { class: "told", role: "status" });
-  private readonly notes = h("ul", { class: "notes" });
+  private readonly trouble = h("div", { class: "failure" });
   private readonly traced = h("div");
-  private readonly place = h("div", { class: "answer" });
   private readonly runButton = button("Run", () => this.submit(), { class: "main", title: "Run the query (Enter)" });
   private readonly tabs: Record<Question["tab"], HTMLButtonElement>;
   private readonly stacked: HTMLButtonElement;
-  private readonly graph: Graph;
-  private readonly legend: Legend;
-  private readonly table = new Table();
-  private readonly colors = new Colors();
-  private control: AbortController | null = null;
-  private answer: Answer | null = null;
-  private answered = ""; // the expression of what is shown
-  private answeredAt = 0;
-  private took = 0; // milliseconds
-  private asked: Consistency | null = null;
-  private shownColors: string[] = [];
-  private drawn: number[] = [];
-  private shown: number[] = [];
+  private readonly result: Result;
+  private last: Run | null = null;
+  private underway: { control: AbortController; began: number } | null = null;
+  private answered: Answered | null = null;
+  /** How the last run ended, if it was not with an answer. */
+  private mishap: Error | "stopped" | null = null;
 
   constructor(
     private question: Question,
     place: number,
     private readonly listener: Listener,
   ) {
-    this.graph = new Graph({
-      span: listener.span,
-      wider: listener.wider,
-      pointed: (at) => this.legend.at(at),
-    });
-    this.legend = new Legend({
-      chosen: (hidden) => {
-        this.shown = this.drawn.filter((curve) => !hidden.has(curve));
-        this.draw();
-      },
-      stressed: (curve) => this.graph.stress(curve),
-    });
+    this.result = new Result(listener);
     this.input = new Input(question.expression, `Expression ${place + 1}`, {
       run: () => this.submit(),
       changed: () => this.typed(),
@@ -108,9 +102,9 @@ export class Panel {
         button("Trace", () => this.trace(), { title: "Run it again, and show where its time goes" }),
         this.told,
       ),
-      this.notes,
+      this.trouble,
       this.traced,
-      this.place,
+      this.result.element,
     );
     this.showTools();
   }
@@ -126,7 +120,12 @@ export class Panel {
 
   /** Whether the graph has no curve, or its first one begins later than the range. */
   get isGrowing(): boolean {
-    return this.answer?.kind === "curves" && (this.answer.curves.length === 0 || Number.isNaN(this.answer.values[0]));
+    const answer = this.answered?.answer;
+    return answer?.kind === "curves" && (answer.curves.length === 0 || Number.isNaN(answer.values[0]));
+  }
+
+  get isUnderway(): boolean {
+    return this.underway !== null;
   }
 
   focus(): void {
@@ -154,7 +153,7 @@ export class Panel {
     const waiting = h("p", { class: "quiet" }, "Tracing…");
     put(this.traced, waiting);
     const asking = trace({ query: this.input.text, consistency: this.listener.consistency(), ...times });
-    waiting.replaceWith(await asking.catch((failure: Error) => h("p", { class: "bad" }, failure.message)));
+    waiting.replaceWith(await asking.catch(explain));
   }
 
   private submit(): void {
@@ -180,165 +179,133 @@ export class Panel {
     this.stacked.setAttribute("aria-pressed", String(stacked));
   }
 
-  /** What is shown belongs to another expression from now on. */
   private typed(): void {
-    const isOther = this.input.text.trim() !== this.answered;
-    this.runButton.classList.toggle("due", isOther);
+    put(this.traced);
+    this.tell();
   }
 
   async run(consistency = this.listener.consistency()): Promise<void> {
     const { expression, tab } = this.question;
-    this.control?.abort();
-    if (expression === "") {
-      this.clear();
-      this.say("");
-      return;
-    }
+    const span = this.listener.current();
+    const isAgain = this.last?.expression === expression && this.last.tab === tab && isSameSpan(this.last.span, span);
+    const run = { expression, tab, span, consistency };
+    this.last = run;
+    this.underway?.control.abort();
+    this.underway = null;
+    // A failure stays while the same is asked again, or the page would jump with each refresh.
+    if (!isAgain || this.mishap === "stopped") this.mishap = null;
+    if (!isAgain) put(this.traced);
+    if (expression === "" || tab !== this.answered?.tab) this.answered = null;
+    if (!this.answered) this.draw();
+    if (expression === "") return;
     const control = new AbortController();
-    this.control = control;
-    this.asked = consistency;
     const began = performance.now();
-    const showWait = () => {
-      const seconds = Math.floor((performance.now() - began) / 1000);
-      this.say(seconds > 0 ? `Running for ${seconds} s` : "Running…");
-      this.told.append(
-        " ",
-        button("Stop", () => this.stop(control), { class: "link" }),
-      );
-    };
-    this.element.classList.add("asking");
-    this.place.classList.toggle("old", this.answer !== null);
-    const timer = setInterval(showWait, 1000);
-    const soon = setTimeout(showWait, 150); // a quick answer needs no word before it
-    try {
-      const span = this.listener.current();
-      const moment = momentOf(span);
-      const answer = await (tab === "graph"
-        ? askRange(expression, gridOf(span), consistency, control.signal)
-        : askInstant(expression, moment, consistency, control.signal));
-      if (control.signal.aborted) return;
-      if (expression !== this.answered) this.legend.forget();
-      this.answered = expression;
-      this.took = performance.now() - began;
-      this.answeredAt = Date.now() / 1000;
-      if (consistency === "stale" && !answer.warnings.some((text) => text.startsWith(AGE_WARNING)))
-        answer.warnings.unshift("Read from this node alone: recent samples may be missing");
-      this.take(answer, moment);
-    } catch (failure) {
-      if (control.signal.aborted) return;
-      this.fail(failure as Error);
-    } finally {
-      clearInterval(timer);
-      clearTimeout(soon);
-      if (this.control === control) this.element.classList.remove("asking");
-    }
+    this.underway = { control, began };
+    this.tell();
+    const timer = setInterval(() => this.tell(), 150);
+    const outcome = await (tab === "graph"
+      ? askRange(expression, gridOf(span), consistency, control.signal)
+      : askInstant(expression, momentOf(span), consistency, control.signal)
+    ).catch((failure: Error) => failure);
+    clearInterval(timer);
+    if (control.signal.aborted) return;
+    this.underway = null;
+    if (outcome instanceof Error) this.fail(outcome, run);
+    else this.take({ ...run, answer: outcome, at: Date.now() / 1000, tookMs: performance.now() - began });
+    this.draw();
   }
 
   /** Asks again if it was asked, or answered, for less or more than can be had now. */
   settle(): void {
-    const isUnderway = this.element.classList.contains("asking");
-    if (this.asked !== null && this.asked !== this.listener.consistency() && (isUnderway || this.answer)) this.run();
+    if (this.last && this.last.consistency !== this.listener.consistency() && (this.underway || this.answered)) this.run();
   }
 
-  private stop(control: AbortController): void {
-    control.abort();
-    this.element.classList.remove("asking");
-    this.say(this.answer ? `Stopped. Showing the result from ${clock(this.answeredAt)}` : "Stopped");
+  stop(): void {
+    if (!this.underway) return;
+    this.underway.control.abort();
+    this.underway = null;
+    this.mishap = "stopped";
+    this.tell();
   }
 
-  private take(answer: Answer, moment: number): void {
-    this.answer = answer;
-    this.place.classList.remove("old");
-    this.runButton.classList.toggle("due", this.input.text.trim() !== this.answered);
-    put(
-      this.notes,
-      ...answer.warnings.map((text) => h("li", { class: "warning" }, text)),
-      ...answer.infos.map((text) => h("li", {}, text)),
-    );
-    const took = `${Math.round(this.took)} ms`;
-    if (answer.kind === "rows") {
-      this.say([many(answer.rows.length, "series", "series"), took, `at ${clock(moment)}`].join(" · "));
-      this.table.show(answer);
-      put(this.place, this.table.element);
-      return;
-    }
-    this.takeCurves(answer, took);
+  private take(answered: Answered): void {
+    const { warnings } = answered.answer;
+    if (answered.consistency === "stale" && !warnings.some((text) => text.startsWith(AGE_WARNING)))
+      warnings.unshift("Read from this node alone: recent samples may be missing");
+    this.answered = answered;
+    this.mishap = null;
   }
 
-  private takeCurves(answer: Curves, took: string): void {
-    const { grid, curves, histograms } = answer;
-    this.drawn = chosen(answer);
-    const colors = this.colors.of(this.drawn.map((curve) => curves[curve].labels));
-    this.shownColors = [];
-    this.drawn.forEach((curve, place) => {
-      this.shownColors[curve] = colors[place];
-    });
-    if (histograms > 0)
-      this.notes.append(h("li", {}, "Native histograms are drawn as their quantiles. The table has their buckets."));
-    if (this.drawn.length < curves.length) {
-      const left = `The ${this.drawn.length} with the greatest values are drawn, of ${many(curves.length, "series", "series")}. The table has all.`;
-      this.notes.append(h("li", {}, left));
-    }
-    const step = `a point every ${duration(grid.step)}`;
-    this.say([many(curves.length, "series", "series"), took, step, `at ${clock(this.answeredAt)}`].join(" · "));
-    if (this.graph.element.parentElement !== this.place) put(this.place, this.graph.element, this.legend.element);
-    this.shown = this.drawn;
-    if (curves.length > 0) this.shown = this.legend.show(answer, this.shownColors, this.drawn);
-    else put(this.legend.element, h("p", { class: "nothing" }, "No data in this time range."));
-    this.draw();
+  /** The former result of the same expression stays, as an old one, while a node or its majority is gone. */
+  private fail(failure: Error, { expression }: Run): void {
+    const isPassing = ["no answer", "no majority", "not ready", "unavailable"].includes(troubleOf(failure));
+    if (!isPassing || expression !== this.answered?.expression) this.answered = null;
+    this.mishap = failure;
   }
 
   /** Also after a change of the page's colors or time zone. */
   draw(): void {
-    const { answer } = this;
-    if (answer?.kind !== "curves" || this.graph.element.parentElement !== this.place) return;
-    const { names } = compare(answer.curves.map((curve) => curve.labels));
-    this.graph.show({ answer, shown: this.shown, colors: this.shownColors, names, stacked: this.question.stacked });
+    steadily(() => {
+      if (this.answered) this.result.show(this.answered.expression, this.answered.answer, this.question.stacked);
+      else this.result.clear();
+      this.tell();
+    });
   }
 
-  /** An answer from before stays, as old, when a node is gone; not when it refused the query. */
-  private fail(failure: Error): void {
-    const isOld = failure instanceof NoAnswer && this.answer !== null;
-    if (!isOld) this.clear();
-    this.say(isOld ? `${failure.message}. Showing the result from ${clock(this.answeredAt)}` : failure.message, true);
-    if (failure instanceof Refusal && failure.isUnavailable) {
-      this.told.append(
-        " ",
-        button("Show what this node has", () => this.run("stale"), { class: "link" }),
-      );
-    }
+  /** Says how the query stands, and dims a result that is not the answer to what the controls show. */
+  private tell(): void {
+    const { answered, underway, mishap } = this;
+    const isOtherText = this.text !== (answered?.expression ?? "");
+    const isOtherTime = answered !== null && !isSameSpan(answered.span, this.listener.current());
+    const isOld = isOtherText || isOtherTime || mishap !== null;
+    const waitedMs = underway ? performance.now() - underway.began : 0;
+    const isSlow = waitedMs > 100; // a quick answer needs no word before it
+    const whose = isOtherText ? " of the former query" : isOtherTime ? " for the former time" : "";
+    const words = [
+      isSlow && (waitedMs < 1000 ? "Running…" : `Running for ${Math.floor(waitedMs / 1000)} s.`),
+      !underway &&
+        (this.text !== this.question.expression ? "Not run yet." : mishap && (mishap === "stopped" ? "Stopped." : "Failed.")),
+      answered && (isOld || isSlow ? `Showing the result${whose} from ${clock(answered.at)}` : summary(answered)),
+    ];
+    const hadFocus = this.told.contains(document.activeElement) || this.trouble.contains(document.activeElement);
+    steadily(() => {
+      update(this.told, `${words.filter(Boolean).join(" ")} `, isSlow && button("Stop", () => this.stop(), { class: "link" }));
+      update(this.trouble, ...(mishap instanceof Error ? this.explained(mishap) : []));
+    });
+    if (hadFocus && document.activeElement === document.body) this.runButton.focus({ preventScroll: true });
+    this.element.classList.toggle("asking", underway !== null);
+    this.result.element.classList.toggle("old", answered !== null && (isOld || underway !== null));
+    this.runButton.classList.toggle("due", isOtherText);
   }
 
-  private clear(): void {
-    this.answer = null;
-    this.answered = "";
-    this.graph.clear();
-    put(this.notes);
-    put(this.place);
-    this.place.classList.remove("old");
-  }
-
-  private say(text: string, isBad = false): void {
-    put(this.told, text);
-    this.told.classList.toggle("bad", isBad);
+  private explained(failure: Error): HTMLElement[] {
+    const mayHelp = ["no majority", "unavailable"].includes(troubleOf(failure)) && this.last?.consistency !== "stale";
+    return [explain(failure), ...(mayHelp ? [button("Show what this node has", () => this.run("stale"))] : [])];
   }
 
   private async format(): Promise<void> {
+    const before = this.text;
     try {
-      this.input.text = await askData<string>("format_query", { query: this.input.text });
+      const formatted = await askData<string>("format_query", { query: before });
+      if (this.text !== before) return;
+      this.input.text = formatted;
+      // Otherwise its result would count as that of another query.
+      if (before === this.answered?.expression && formatted !== before) this.submit();
     } catch (failure) {
-      this.say((failure as Error).message, true);
+      put(this.traced, explain(failure as Error));
     }
   }
 }
 
-/** All, or those that rise highest. */
-function chosen(answer: Curves): number[] {
-  const all = answer.curves.map((_, curve) => curve);
-  if (all.length <= CURVES_MAX) return all;
-  const heights = all.map((curve) =>
-    valuesOf(answer, curve).reduce((most, value) => Math.max(most, Number.isNaN(value) ? most : value), -Infinity),
-  );
-  const highest = all.toSorted((a, b) => heights[b] - heights[a]).slice(0, CURVES_MAX);
-  return highest.sort((a, b) => a - b);
+function summary({ answer, span, at, tookMs }: Answered): string {
+  const took = `${Math.round(tookMs)} ms`;
+  const parts =
+    answer.kind === "curves"
+      ? [many(answer.curves.length, "series", "series"), took, `a point every ${duration(answer.grid.step)}`, `at ${clock(at)}`]
+      : [
+          many(answer.rows.length, "series", "series"),
+          took,
+          `at ${span.end === null ? clock(at - tookMs / 1000) : time(span.end)}`,
+        ];
+  return parts.join(" · ");
 }

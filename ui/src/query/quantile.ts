@@ -10,11 +10,14 @@ export function quantile({ count, buckets }: Histogram, share: number): number {
   for (const [low, high, each] of buckets) {
     if (rest <= each && each > 0) {
       const part = rest / each;
-      if (low > 0 && Number.isFinite(high)) return low * (high / low) ** part;
-      if (high < 0 && Number.isFinite(low)) return high * (low / high) ** (1 - part);
+      if (low > 0 && Number.isFinite(high)) return low ** (1 - part) * high ** part;
+      if (high < 0 && Number.isFinite(low)) return -((-low) ** (1 - part) * (-high) ** part);
       if (!Number.isFinite(high)) return low;
       if (!Number.isFinite(low)) return high;
-      return low + (high - low) * part;
+      // The bucket around zero reaches only to the side on which there are others.
+      const from = low < 0 && buckets[0][0] === low && buckets.length > 1 ? 0 : low;
+      const to = high > 0 && low < 0 && buckets.at(-1)![1] === high && buckets.length > 1 ? 0 : high;
+      return from * (1 - part) + to * part;
     }
     rest -= each;
   }

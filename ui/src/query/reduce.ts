@@ -58,15 +58,29 @@ function standingAlone(points: Points, longest: number): number[] {
   return found;
 }
 
-/** Each on top of those before it. Where only others have a sample, a curve adds nothing; where none has, there is a gap. */
-export function stack(curves: Float64Array[], size: number): Float64Array[] {
-  const sum = new Float64Array(size);
-  const isThere = new Uint8Array(size);
-  for (const values of curves) {
-    for (let place = 0; place < size; place++) if (Number.isFinite(values[place])) isThere[place] = 1;
-  }
-  return curves.map((values) => {
-    for (let place = 0; place < size; place++) if (Number.isFinite(values[place])) sum[place] += values[place];
-    return sum.map((value, place) => (isThere[place] ? value : NaN));
+/** For each curve, whether it is stacked downwards, as one that is never positive is, and on which other; -1 is the zero line. */
+export function footings(curves: Float64Array[]): { isDown: boolean; on: number }[] {
+  const last = [-1, -1];
+  return curves.map((values, curve) => {
+    const isDown = values.some((value) => value < 0) && !values.some((value) => value > 0);
+    const on = last[Number(isDown)];
+    last[Number(isDown)] = curve;
+    return { isDown, on };
   });
+}
+
+/**
+ * Each on top of those before it, in multiples of `unit`. Where only others have a sample, a curve adds nothing; where none has,
+ * there is a gap.
+ */
+export function stack(curves: Float64Array[], size: number, unit = 1): Float64Array[] {
+  const ground = new Float64Array(size).fill(NaN);
+  for (const values of curves) {
+    for (let place = 0; place < size; place++) if (Number.isFinite(values[place])) ground[place] = 0;
+  }
+  const tops: Float64Array[] = [];
+  footings(curves).forEach(({ on }, curve) => {
+    tops.push((tops[on] ?? ground).map((below, place) => below + (drawable(curves[curve][place]) ?? 0) / unit));
+  });
+  return tops;
 }

@@ -1,9 +1,9 @@
 /** Range, end and step of all queries. */
-import { button, h } from "../lib/dom";
-import { duration, parseDuration, parseTime, roughly, time } from "../lib/format";
+import { button, h, put } from "../lib/dom";
+import { duration, exactTime, parseTime, roughly } from "../lib/format";
 import { icon } from "../lib/icons";
 import type { Grid } from "./answers";
-import type { Span } from "./link";
+import { parseRange, parseStep, type Span } from "./link";
 
 const RANGES = [
   60, 300, 900, 1800, 3600, 7200, 21_600, 43_200, 86_400, 172_800, 604_800, 1_209_600, 2_592_000, 7_776_000, 31_536_000,
@@ -32,6 +32,12 @@ export function gridOf(span: Span): Grid {
   return { start: Math.round((end - (size - 1) * step) * 1000) / 1000, step, size };
 }
 
+const ADVICE = {
+  range: "is no range. Write one like 1h30m, from 1s to 100y.",
+  end: "is no time that exists. Write one like 2026-12-31 23:59:59, or seconds since 1970, or nothing for now.",
+  step: "is no step. Write one like 15s, from 1ms on, or nothing for an automatic one.",
+};
+
 export interface Listener {
   chosen(span: Span): void;
   again(): void;
@@ -44,13 +50,14 @@ export class Times {
   private readonly range = field("Range", "range", "How far back, such as 1h30m");
   private readonly end = field("End", "end", "Such as 2026-12-31 23:59:59; empty: now");
   private readonly step = field("Step", "step", "Time between two points, such as 15s; empty: automatic");
+  private readonly advice = h("p", { class: "bad", role: "alert", id: "time-advice" });
   private readonly now = button("Now", () => this.choose({ end: null }), { title: "Up to now" });
 
   constructor(private readonly listener: Listener) {
     this.end.placeholder = "now";
-    this.onEntered(this.range, parseDuration, (range) => (range ? { range } : null));
-    this.onEntered(this.end, parseTime, (end) => ({ end }));
-    this.onEntered(this.step, parseDuration, (step) => ({ step: step || null }));
+    this.onEntered("range", parseRange);
+    this.onEntered("end", parseTime);
+    this.onEntered("step", parseStep);
     const refresh = h(
       "select",
       { "aria-label": "Refresh", title: "Refresh automatically" },
@@ -83,6 +90,7 @@ export class Times {
       ),
       h("label", { class: "joined" }, h("span", {}, "Step"), this.step),
       refresh,
+      this.advice,
     );
   }
 
@@ -90,11 +98,20 @@ export class Times {
   show(span: Span): void {
     this.span = span;
     this.range.value = duration(span.range);
-    this.end.value = span.end === null ? "" : time(span.end);
+    this.end.value = span.end === null ? "" : exactTime(span.end);
     this.step.value = span.step === null ? "" : duration(span.step);
     this.step.placeholder = `auto, ${roughly(stepOf(span))}`;
-    this.now.disabled = span.end === null;
+    this.now.ariaDisabled = String(span.end === null); // a button that is really disabled loses the keyboard's focus
+    put(this.advice);
     for (const each of [this.range, this.end, this.step]) each.removeAttribute("aria-invalid");
+  }
+
+  /** Says that a text is not used, and how to write it. */
+  refuse(name: keyof Span, text: string): void {
+    this.show(this.span);
+    this[name].value = text;
+    this[name].setAttribute("aria-invalid", "true");
+    put(this.advice, `Not used: "${text}" ${ADVICE[name]}`);
   }
 
   /** To the next longer or shorter of the usual ranges. */
@@ -114,24 +131,25 @@ export class Times {
     this.listener.chosen({ ...this.span, ...change });
   }
 
-  private onEntered(
-    input: HTMLInputElement,
-    parse: (text: string) => number | null,
-    change: (value: number | null) => Partial<Span> | null,
-  ): void {
-    const enter = () => {
-      const text = input.value.trim();
-      const value = text === "" ? null : parse(text);
-      const changed = text !== "" && value === null ? null : change(value);
-      if (changed) this.choose(changed);
-      else input.setAttribute("aria-invalid", "true");
-    };
-    input.addEventListener("change", enter);
+  private onEntered(name: keyof Span, parse: (text: string) => number | null): void {
+    this[name].addEventListener("change", () => {
+      const text = this[name].value.trim();
+      const value = parse(text);
+      if (value !== null || (text === "" && name !== "range")) this.choose({ [name]: value });
+      else this.refuse(name, text);
+    });
   }
 }
 
 const field = (label: string, name: string, title: string) =>
-  h("input", { class: name, "aria-label": label, title, autocomplete: "off", spellcheck: "false" });
+  h("input", {
+    class: name,
+    "aria-label": label,
+    "aria-errormessage": "time-advice",
+    title,
+    autocomplete: "off",
+    spellcheck: "false",
+  });
 
 const sign = (name: Parameters<typeof icon>[0], label: string, onclick: () => void) =>
   button(icon(name), onclick, { class: "sign", "aria-label": label, title: label });

@@ -3,7 +3,7 @@ import { button, h, put } from "../lib/dom";
 import { tenant, withTenant } from "../lib/tenant";
 import type { Consistency } from "./asker";
 import { past } from "./history";
-import { type Question, readLink, type Span, writeLink } from "./link";
+import { type Question, readLink, type Span, unreadEnd, writeLink } from "./link";
 import { Panel } from "./panel";
 import { Times } from "./times";
 
@@ -26,7 +26,9 @@ const TENANT_EXAMPLES: [string, string][] = [
 
 const EXAMPLES = tenant ? TENANT_EXAMPLES : NODE_EXAMPLES;
 
-const HELP = "In a graph: drag to zoom in, double click to zoom out, drag the time axis to move. Press / to edit the query.";
+const HELP =
+  "In a graph: drag to zoom in, double click to zoom out, drag the time axis to move. Arrow keys read its values, + and - zoom. " +
+  "Press / to edit the query.";
 
 const FIRST_PAUSE_MS = 2000;
 const FIRST_RANGE = 300; // a new cluster has something to show there, too
@@ -43,7 +45,7 @@ export class QueryView {
   private readonly examples = h("p", { class: "examples" });
   private readonly hint = h("p", { class: "panel", hidden: true });
   private span: Span = readLink("").span;
-  private readonly times = new Times({ chosen: (span) => this.choose(span), again: () => this.runAll() });
+  private readonly times = new Times({ chosen: (span) => this.choose(span), again: () => this.refresh() });
 
   constructor() {
     put(
@@ -72,9 +74,10 @@ export class QueryView {
     const { questions, span } = readLink(location.search, location.hash);
     const isFirst = questions.length === 0;
     this.span = isFirst ? { ...span, range: FIRST_RANGE } : span;
-    this.times.show(this.span);
+    this.showTimes();
     const wanted = isFirst ? [{ ...blank(), expression: EXAMPLES[0][1] }] : questions;
     if (wanted.length !== this.panels.length) {
+      for (const panel of this.panels) panel.stop();
       this.panels = wanted.map((question, place) => this.panel(question, place));
       put(this.list, ...this.panels.map((panel) => panel.element));
     } else {
@@ -122,7 +125,7 @@ export class QueryView {
   }
 
   redraw(): void {
-    this.times.show(this.span);
+    this.showTimes();
     for (const panel of this.panels) panel.draw();
     this.reveal();
   }
@@ -131,23 +134,26 @@ export class QueryView {
     this.panels[0]?.focus();
   }
 
+  private showTimes(): void {
+    this.times.show(this.span);
+    const unread = unreadEnd(location.search);
+    if (unread) this.times.refuse("end", unread);
+  }
+
   /** One example takes the place of another. */
   private example(name: string, query: string): HTMLElement {
     const isSpare = ({ text }: Panel) => text === "" || EXAMPLES.some(([, each]) => each === text);
     return button(name, () => this.place(query, this.panels.find(isSpare)), { title: query });
   }
 
-  private place(expression: string, spare: Panel | undefined, at?: number): void {
+  private async place(expression: string, spare: Panel | undefined, at?: number): Promise<void> {
     const panel = this.panels.find(({ text }) => text === expression) ?? spare ?? this.add();
     panel.show({ ...panel.state, expression, tab: at === undefined ? "graph" : "table" });
-    if (at === undefined) {
-      this.write();
-      panel.run();
-    } else {
-      this.choose({ ...this.span, end: at });
-    }
+    const running = this.choose({ ...this.span, end: at ?? this.span.end });
     this.sought = panel;
     this.reveal();
+    await running;
+    if (document.activeElement === panel.element) panel.reveal(); // the results have made the page longer
   }
 
   /** Another view asks while this one is not on the page, so this may have to wait for the next `redraw`. */
@@ -176,10 +182,13 @@ export class QueryView {
   }
 
   private remove(panel: Panel): void {
-    this.panels = this.panels.filter((each) => each !== panel);
+    const place = this.panels.indexOf(panel);
+    this.panels.splice(place, 1);
+    panel.stop();
     panel.element.remove();
     this.write();
     if (this.panels.length === 0) this.add().focus();
+    else this.panels[Math.max(0, place - 1)].reveal();
   }
 
   private between(from: number, to: number): void {
@@ -188,15 +197,20 @@ export class QueryView {
     this.choose({ ...this.span, range, end: to >= now ? null : Math.round(to) });
   }
 
-  private choose(span: Span): void {
+  private choose(span: Span): Promise<void> {
     this.span = span;
     this.times.show(span);
     this.write();
-    this.runAll();
+    return this.runAll();
   }
 
   private async runAll(): Promise<void> {
     await Promise.all(this.panels.map((panel) => panel.run()));
+  }
+
+  /** A query that takes longer than the pause would never end if each refresh began it anew. */
+  private refresh(): void {
+    for (const panel of this.panels) if (!panel.isUnderway) panel.run();
   }
 
   /** In its first minutes a cluster has little to show of itself: asks until the graph is full, or somebody else does. */
@@ -213,6 +227,5 @@ export class QueryView {
     const address = location.pathname + withTenant(writeLink(state));
     if (address !== location.pathname + location.search) history.pushState(null, "", address + location.hash);
     this.address = location.search;
-    if (past().length > 0) put(this.examples);
   }
 }

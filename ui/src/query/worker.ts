@@ -34,14 +34,15 @@ self.addEventListener("message", async ({ data }: MessageEvent<Asked | { cancel:
   running.set(data.id, control);
   let answer: Answer | Failure;
   try {
-    const text = await (await get(data.address, control.signal)).text();
+    const text = await (await get(data.address, control.signal)).text().catch(() => {
+      throw new NoAnswer("The answer of this node broke off");
+    });
     const body = JSON.parse(text) as Body;
     const told = { warnings: body.warnings ?? [], infos: body.infos ?? [], bytes: text.length };
     answer = data.grid ? { ...curves(body.data.result as RawSeries[], data.grid), ...told } : { ...rows(body.data), ...told };
   } catch (failure) {
-    const isUnavailable = failure instanceof Refusal && failure.isUnavailable;
-    const reason = failure instanceof NoAnswer ? "no answer" : isUnavailable ? "unavailable" : "refused";
-    answer = { kind: "failure", message: (failure as Error).message, reason };
+    const status = failure instanceof NoAnswer ? null : failure instanceof Refusal ? failure.status : 200;
+    answer = { kind: "failure", message: (failure as Error).message, status };
   }
   running.delete(data.id);
   const reply: Reply = { id: data.id, answer };
@@ -62,23 +63,23 @@ function curves(result: RawSeries[], grid: Grid): Pick<Curves, "kind" | "grid" |
   const all: Curves["curves"] = [];
   const values = new Float64Array((plain.length + ofHistograms.length * QUANTILES.length) * grid.size).fill(NaN);
   const place = (time: number) => Math.round((time - grid.start) / grid.step);
-  for (const series of plain) {
+  const add = <T>(labels: Labels, samples: [number, T][], read: (sample: T) => number) => {
     const begin = all.length * grid.size;
     const nans: number[] = [];
-    for (const [time, text] of series.values!) {
-      const value = toNumber(text);
+    for (const [time, sample] of samples) {
+      const value = read(sample);
       values[begin + place(time)] = value;
       if (Number.isNaN(value)) nans.push(place(time));
     }
-    all.push({ labels: series.metric, nans });
-  }
+    all.push({ labels, nans });
+  };
+  for (const series of plain) add(series.metric, series.values!, toNumber);
+  // No two curves may end up with the same labels, by which the legend and the colors know them.
+  let name = "quantile";
+  while (result.some((series) => Object.hasOwn(series.metric, name))) name = `_${name}`;
   for (const series of ofHistograms) {
-    const read = series.histograms!.map(([time, raw]) => ({ at: place(time), histogram: histogramOf(raw) }));
-    for (const share of QUANTILES) {
-      const begin = all.length * grid.size;
-      for (const { at, histogram } of read) values[begin + at] = quantile(histogram, share);
-      all.push({ labels: { ...series.metric, quantile: String(share) }, nans: [] });
-    }
+    const read = series.histograms!.map(([time, raw]): [number, Histogram] => [time, histogramOf(raw)]);
+    for (const share of QUANTILES) add({ ...series.metric, [name]: String(share) }, read, (each) => quantile(each, share));
   }
   return { kind: "curves", grid, curves: all, values, histograms: ofHistograms.length };
 }

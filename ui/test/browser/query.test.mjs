@@ -91,7 +91,7 @@ test("a mistake is underlined, and told by the node", async () => {
   await type("rate(up)");
   await page.locator(".cm-lintRange-error").waitFor();
   await page.keyboard.press("Enter");
-  await until("the node's words", async () => /expected type range vector/.test(await told().textContent()));
+  await page.locator(".failure", { hasText: "expected type range vector" }).waitFor();
   await becomes(() => page.locator(".graph canvas").count(), 0);
 });
 
@@ -256,9 +256,8 @@ test("what loads is seen to load, and what is old is not shown as new", async ()
   await page.context().unrouteAll();
   await page.context().route(/api/, (route) => route.abort());
   await click("Run");
-  await until("that there is no answer", async () =>
-    /No answer from this node. Showing the result from/.test(await told().textContent()),
-  );
+  await page.locator(".failure", { hasText: "No answer from this node" }).waitFor();
+  assert.match(await told().textContent(), /Failed. Showing the result from/);
   await becomes(() => page.locator(".answer.old").count(), 1);
   await see(/This node has not answered since/);
 });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sources } from "../sources.mjs";
 
-const page = await sources("lib/format", "lib/labels", "query/link", "query/reduce", "query/quantile");
+const page = await sources("lib/format", "lib/labels", "query/link", "query/reduce", "query/quantile", "query/colors");
 
 test("durations are read and written as Prometheus does", () => {
   for (const [text, seconds] of [
@@ -109,4 +109,76 @@ test("numbers shown together have one notation", () => {
   assert.equal(shown(64_751_824, 36_990_000, 999_999), "64.75M 36.99M 1M");
   assert.equal(shown(0.007998080460689408, -5.13e-4, 0, Infinity, NaN), "0.007998 -0.000513 0 +Inf NaN");
   assert.equal(shown(0.5, 2e-9), "5.000e-1 2.000e-9");
+});
+
+test("a time that does not exist is none", () => {
+  process.env.TZ = "Europe/Berlin";
+  const wrong = [
+    "2026-02-30",
+    "2026-02-29",
+    "2026-13-01",
+    "2026-00-10",
+    "2026-04-31 10:00",
+    "2026-01-01 24:00",
+    "2026-01-01 10:60",
+  ];
+  for (const text of [...wrong, "2026-02-30T00:00:00Z", "2026-02-30T00:00+01:00", "2026-01-01T00:00+25:00", "1795627000000"]) {
+    for (const asUtc of [true, false]) assert.equal(page.parseTime(text, asUtc), null, text);
+  }
+  assert.equal(page.parseTime("2026-03-29 02:30", false), null, "summer time skips it");
+  assert.equal(page.parseTime("2028-2-29 3:04", false), Date.UTC(2028, 1, 29, 2, 4) / 1000);
+  assert.equal(page.parseTime("2026-01-02Z", false), Date.UTC(2026, 0, 2) / 1000);
+  page.showUtc(true);
+  assert.equal(page.time(page.parseTime("2026-03-29 02:30")), "2026-03-29 02:30:00", "UTC skips nothing");
+});
+
+test("a link keeps milliseconds, and tells of an end that is no time", () => {
+  const state = {
+    questions: [{ expression: "up", tab: "table", stacked: false }],
+    span: { range: 60, end: 1_795_627_000.123, step: null },
+  };
+  assert.deepEqual(page.readLink(page.writeLink(state)), state);
+  assert.equal(page.unreadEnd(page.writeLink(state)), null);
+  assert.equal(page.unreadEnd("?g0.expr=up&g0.end_input=2026-02-30"), "2026-02-30");
+  assert.deepEqual(page.readLink("?g0.range_input=99999999999y&g0.step_input=0.00001").span, {
+    range: 3600,
+    end: null,
+    step: null,
+  });
+});
+
+test("a label may have the name of a property of JavaScript", () => {
+  for (const name of ["constructor", "__proto__", "toString", "hasOwnProperty"]) {
+    const labels = (value) => ({ [name]: value, job: "a" });
+    assert.equal(page.labelOf({ job: "a" }, name), undefined);
+    assert.deepEqual(page.compare([{ job: "a" }, labels("x")]), { common: { job: "a" }, names: [name] });
+    assert.deepEqual(page.compare([labels("x"), labels("x")]), { common: labels("x"), names: [] });
+    assert.equal(page.seriesText(labels("x")), `{${name}="x", job="a"}`);
+    assert.equal(new Set(new page.Colors().of([labels("x"), labels("y"), { job: "a" }])).size, 3);
+  }
+});
+
+test("what can't be seen in a label is spelled out, and a keyword is no bare name", () => {
+  assert.equal(page.seriesText({ __name__: "NaN" }), '{"NaN"}');
+  assert.equal(page.seriesText({ " ": "\u200b\ufffd\ud800\u{e0001}é😀" }), '{" "="\\u200b\\ufffd\\ufffd\\U000e0001é😀"}');
+  const shown = ["a b", " ", "a ", "", "a\nb", "\u00a0", "größe"].map(page.legible);
+  assert.deepEqual(shown, ["a b", '" "', '"a "', '""', '"a\\nb"', '"\\u00a0"', "größe"]);
+});
+
+test("numbers are rounded before they get a prefix, and close ones get more digits", () => {
+  assert.deepEqual(
+    [999_999, 999.99, Number.MAX_VALUE, -Number.MIN_VALUE].map((each) => page.short(each)),
+    ["1M", "1k", "1.8e+308", "-4.94e-324"],
+  );
+  const close = [2e9 + 1, 2e9 + 30];
+  assert.deepEqual(close.map(page.commonFormat(close)), ["2.000000001G", "2.00000003G"]);
+  const flat = [0.3, 0.1 + 0.2];
+  assert.deepEqual(flat.map(page.commonFormat(flat)), ["0.3", "0.3"]);
+});
+
+test("a quantile is found in a bucket of any width, and is not negative if no observation is", () => {
+  const of = (...buckets) => page.quantile({ count: 2, sum: 0, buckets }, 0.25);
+  assert.ok(Math.abs(of([1e-300, 1e300, 2]) / 1e-150 - 1) < 1e-9);
+  assert.equal(of([-1e308, 1e308, 2]), -5e307);
+  assert.equal(of([-1, 1, 2], [1, 2, 0]), 0.25);
 });
