@@ -1,4 +1,4 @@
-/** The choice of a tenant, in the page's header. */
+/** Who is signed in, and the choice of a tenant, in the page's header. */
 import { byId, h, put } from "./lib/dom";
 import { tenant, withTenant } from "./lib/tenant";
 
@@ -8,6 +8,8 @@ export interface Choice {
   label: string;
   /** Empty for an unrestricted user. */
   tenants: string[];
+  /** Empty if the cluster has no users. */
+  user?: string;
 }
 
 const ANY = "*";
@@ -29,8 +31,10 @@ export const askChoice = (): Promise<Choice | null> => askForAll("status/tenants
 
 const addressOf = (name: string): string => location.pathname + withTenant(location.search, name) + location.hash;
 
-/** Shows the chooser. Returns what the page must show instead of its views, if anything. */
+/** Shows the chooser, and may be called again once the node can tell. Returns what the page must show instead of its views, if anything. */
 export function offer(choice: Choice | null): HTMLElement | null {
+  put(byId("user"), choice?.user && `Signed in as ${choice.user}`);
+  byId("user").hidden = !choice?.user;
   if (choice?.label === "") {
     return tenant === ""
       ? null
@@ -58,11 +62,11 @@ export function offer(choice: Choice | null): HTMLElement | null {
   };
   fill(own);
   select.hidden = false;
-  select.addEventListener("change", () => {
+  select.onchange = () => {
     const name = select.value === ANY ? prompt("The tenant's name")?.trim() || tenant : select.value;
     select.value = tenant; // which is what the browser's Back returns to
     if (name !== tenant) location.assign(addressOf(name));
-  });
+  };
   if (!isRestricted && label !== "") {
     askForAll<{ data: string[] }>(`label/${encodeURIComponent(label)}/values?consistency=stale&limit=${LISTED_MAX}`).then(
       (found) => fill(found?.data ?? []),

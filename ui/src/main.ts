@@ -1,148 +1,132 @@
 /** The page of a node: by the same API that everybody has. */
 
 import { askChoice, offer } from "./chooser";
-import { configuration } from "./cluster/configuration";
-import { type Cluster, cluster, isBlank, leaderless, summary } from "./cluster/state";
+import { ConfigurationView } from "./cluster/configuration";
+import { showStanding } from "./cluster/header";
+import { cluster, isBlank, leaderless } from "./cluster/state";
 import { ClusterView } from "./cluster/view";
-import { countProblems, overviewView } from "./diagnosis/overview";
+import { overviewView } from "./diagnosis/overview";
+import { countProblems } from "./diagnosis/problems";
 import { queriesView } from "./diagnosis/queries";
 import { sendersView } from "./diagnosis/senders";
 import { tenantsView } from "./diagnosis/tenants";
-import { byId, h, put } from "./lib/dom";
-import { clock, showUtc } from "./lib/format";
+import { byId, put } from "./lib/dom";
+import { Latest } from "./lib/latest";
+import { unpad } from "./lib/steady";
 import { tenant, withTenant } from "./lib/tenant";
+import { offerLooks } from "./looks";
 import { MetricsView } from "./metrics/view";
 import { QueryView } from "./query/view";
 import { RulesView } from "./rules/view";
 
-const NODES_PAUSE_MS = 5_000;
+interface View {
+  element: HTMLElement;
+  /** `detail` is what follows the view's name and a slash in the address. */
+  open(detail?: string): unknown;
+  /** Asks again by itself, while it is shown. */
+  refresh?(): Promise<void>;
+  /** Draws what it has, as after a change of the time zone. */
+  redraw?(): void;
+}
+
+const PAUSE_MS = 5_000;
 const PROBLEMS_PAUSE_MS = 60_000;
 const BLOCKS_PAUSE_MS = 30_000;
-const reports = new Map(
-  Object.entries({ overview: overviewView(), senders: sendersView(), queries: queriesView(), tenants: tenantsView() }),
-);
 const CLUSTER_VIEWS = ["overview", "cluster", "configuration"];
-const VIEWS = [...reports.keys(), "query", "metrics", "rules", "cluster", "configuration"].filter(
-  (view) => !tenant || !CLUSTER_VIEWS.includes(view),
-);
 
-const tenants = await askChoice();
+/** These show trouble as it comes, so the count of problems keeps up with them. The overview counts for itself. */
+const LIVE_VIEWS = ["rules", "senders", "queries", "tenants", "cluster"];
 
+let tenants = await askChoice();
+
+const state = new Latest(cluster, stateChanged);
 const queries = new QueryView();
-const nodes = new ClusterView();
-const asked = (expression: string): void => {
-  queries.ask(expression);
+const nodes = new ClusterView(state);
+const asked = (expression: string, at?: number): void => {
+  queries.ask(expression, at);
   location.hash = "query";
 };
-const rules = new RulesView(asked, Boolean(tenants?.label));
-const metrics = new MetricsView({
-  ask: asked,
-  consistency: () => queries.consistency(),
-});
-
-// --- what is kept of the looks
-
-function stored(key: string): string | null {
-  try {
-    return localStorage.getItem(`raft-tsdb.${key}`);
-  } catch {
-    return null; // a browser that keeps nothing
-  }
-}
-
-function store(key: string, value: string): void {
-  try {
-    localStorage.setItem(`raft-tsdb.${key}`, value);
-  } catch {
-    // as above
-  }
-}
-
-function choice(id: string, key: string, apply: (value: string) => void): void {
-  const select = byId(id) as HTMLSelectElement;
-  select.value = stored(key) ?? select.options[0].value;
-  apply(select.value);
-  select.addEventListener("change", () => {
-    store(key, select.value);
-    apply(select.value);
-    queries.redraw();
-    nodes.redraw();
-  });
-}
-
-// --- views
+const views = new Map<string, View>(
+  Object.entries({
+    overview: overviewView(),
+    query: {
+      element: queries.element,
+      open: () => {
+        queries.follow();
+        queries.redraw();
+      },
+      redraw: () => queries.redraw(),
+    },
+    metrics: new MetricsView({ ask: asked, consistency: () => queries.consistency() }),
+    rules: new RulesView(asked, () => Boolean(tenants?.label)),
+    senders: sendersView(),
+    queries: queriesView(),
+    tenants: tenantsView(),
+    cluster: nodes,
+    configuration: new ConfigurationView(),
+  }).filter(([name]) => !tenant || !CLUSTER_VIEWS.includes(name)),
+);
 
 let shown = "";
 
 async function open(): Promise<void> {
-  const [wanted, metric] = location.hash.slice(1).split("/");
-  const view = VIEWS.includes(wanted) ? wanted : "query";
+  const [wanted, detail] = location.hash.slice(1).split("/");
+  const name = views.has(wanted) ? wanted : "query";
+  const view = views.get(name)!;
   for (const link of document.querySelectorAll("nav a")) {
-    if (link.getAttribute("href") === `#${view}`) link.setAttribute("aria-current", "page");
+    if (link.getAttribute("href") === `#${name}`) link.setAttribute("aria-current", "page");
     else link.removeAttribute("aria-current");
   }
-  document.title = `${view === "query" ? "" : `${view} · `}${tenant && `${tenant} · `}raft-tsdb`;
-  const place = byId("view");
-  const report = reports.get(view);
-  if (report) {
-    put(place, report.element);
-    report.show();
-  } else if (view === "query") {
-    if (shown !== view) put(place, queries.element);
-    queries.follow();
-    queries.redraw();
-  } else if (view === "metrics") {
-    if (shown !== view) put(place, metrics.element);
-    metrics.open(metric ? decodeURIComponent(metric) : undefined);
-  } else if (view === "rules") {
-    put(place, rules.element);
-    rules.show();
-  } else if (view === "cluster") {
-    put(place, nodes.element);
-    look();
-    nodes.showBlocks();
-  } else {
-    put(place, h("p", { class: "quiet", role: "status" }, "Loading…"));
-    const found = await configuration().catch((failure: Error) => h("p", { class: "bad", role: "alert" }, failure.message));
-    if (location.hash === "#configuration") put(place, found);
+  document.title = `${name === "query" ? "" : `${name} · `}${tenant && `${tenant} · `}raft-tsdb`;
+  if (shown !== name) {
+    put(byId("view"), view.element);
+    unpad();
   }
-  shown = view;
+  shown = name;
+  await view.open(detail ? decodeURIComponent(detail) : undefined);
+  keepUpCount();
 }
 
-// --- how the cluster stands
+function keepUpCount(): void {
+  if (!tenant && LIVE_VIEWS.includes(shown)) countProblems();
+}
 
-let answeredAt = 0;
+let standing = "";
 
-async function look(): Promise<void> {
-  const line = byId("summary");
-  const link = line.firstElementChild!;
-  let state: Cluster | null = null;
-  try {
-    state = await cluster();
-    answeredAt = Date.now() / 1000;
-    queries.led(leaderless(state).length === 0);
-    queries.stored(isBlank(state));
-    const { text, mood } = summary(state);
-    link.textContent = text;
-    line.className = mood;
-  } catch {
-    link.textContent = answeredAt > 0 ? `This node has not answered since ${clock(answeredAt)}` : "This node does not answer";
-    line.className = "bad";
+function stateChanged(): void {
+  const { value, failure } = state;
+  if (value && !failure) {
+    queries.led(leaderless(value).length === 0);
+    queries.stored(isBlank(value));
   }
-  nodes.show(state, answeredAt);
+  nodes.changed();
+  const before = standing;
+  standing = showStanding(state);
+  if (standing !== before && !failure) countProblems();
 }
 
 /** Again and again, but not while nobody looks. */
-async function keep(showing: () => Promise<void>, pauseMs: number): Promise<void> {
-  if (!document.hidden) await showing();
-  setTimeout(() => keep(showing, pauseMs), pauseMs);
+function keep(showing: () => unknown, pauseMs: number): void {
+  setTimeout(async () => {
+    try {
+      if (!document.hidden) await showing();
+    } finally {
+      keep(showing, pauseMs);
+    }
+  }, pauseMs);
 }
 
-choice("theme", "theme", (theme) => {
-  document.documentElement.dataset.theme = theme;
-});
-matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => queries.redraw());
-choice("zone", "zone", (zone) => showUtc(zone === "utc"));
+async function refreshView(): Promise<void> {
+  await views.get(shown)?.refresh?.();
+  keepUpCount();
+}
+
+/** A node that starts can't tell yet who is signed in, or whether there are tenants. */
+async function completeChoice(): Promise<void> {
+  if (tenants) return;
+  tenants = await askChoice();
+  if (tenants && offer(tenants)) location.reload();
+}
 
 function start(): void {
   addEventListener("popstate", () => {
@@ -158,17 +142,18 @@ function start(): void {
     queries.focus();
   });
   open();
-  keep(async () => reports.get(shown)?.refresh(), NODES_PAUSE_MS);
-  keep(() => (shown === "rules" ? rules.show() : Promise.resolve()), NODES_PAUSE_MS);
+  keep(refreshView, PAUSE_MS);
+  keep(completeChoice, PAUSE_MS);
 }
 
 function watchCluster(): void {
   document.addEventListener("visibilitychange", () => {
-    if (!document.hidden) look(); // what is there may be hours old
+    if (!document.hidden) state.refresh(); // what is there may be hours old
   });
-  keep(look, NODES_PAUSE_MS);
+  state.refresh();
+  keep(() => state.refresh(), PAUSE_MS);
   keep(countProblems, PROBLEMS_PAUSE_MS);
-  keep(() => (shown === "cluster" ? nodes.showBlocks() : Promise.resolve()), BLOCKS_PAUSE_MS);
+  keep(() => shown === "cluster" && nodes.showBlocks(), BLOCKS_PAUSE_MS);
 }
 
 /** A node tells a tenant nothing about the whole cluster. */
@@ -178,6 +163,7 @@ function hideCluster(): void {
   document.querySelector("h1 a")?.setAttribute("href", `./${withTenant("")}`);
 }
 
+offerLooks(() => views.get(shown)?.redraw?.());
 const instead = offer(tenants);
 if (instead) put(byId("view"), instead);
 else start();

@@ -90,6 +90,23 @@ export const becomes = (read, wanted) => until(`${read} to be ${wanted}`, async 
 export const addressed = (text) =>
   until(`${text} in ${page.url()}`, () => decodeURIComponent(page.url().replaceAll("+", " ")).includes(text));
 
+/** Answers the requests for a path below api/v1 with whatever the function then returns. */
+export const answer = (path, json) =>
+  page.route(
+    (url) => url.pathname === `/api/v1/${path}`,
+    async (route) => route.fulfill({ json: await json(new URL(route.request().url()).searchParams) }),
+  );
+
+/** Lets the page's timers fire until something is so. It needs `page.clock.install()` before the page is opened. */
+export const refreshUntil = (what, isSo) =>
+  until(what, async () => {
+    if (await isSo()) return true;
+    await page.clock.fastForward(5000);
+    return false;
+  });
+
+export const refreshUntilSeen = (text) => refreshUntil(text, async () => (await page.getByText(text).count()) > 0);
+
 /** Whether something of this color is drawn. */
 export const drawn = (color) =>
   page.evaluate((wanted) => {

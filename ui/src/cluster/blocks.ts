@@ -136,18 +136,19 @@ export function blockRows(lanes: Lane[]): HTMLElement | null {
   all.sort((a, b) => b.minTimeMs - a.minTimeMs);
   const columns: [title: string, style: string, text: (block: Block & { shard: number }) => string][] = [
     ["Start", "", (block) => time(block.minTimeMs / 1000) + (remark(block) && ` (${remark(block)})`)],
-    ["Duration", "word", ({ minTimeMs, maxTimeMs }) => duration(Math.ceil((maxTimeMs - minTimeMs) / 60_000) * 60)],
-    ["ID", "extra", ({ ulid }) => ulid],
-    ["Encoding", "word extra", ({ encoding }) => encoding],
-    ["Series", "number extra", ({ series }) => (series === undefined ? "" : count(series))],
-    ["Samples", "number extra", ({ samples }) => (samples === undefined ? "" : count(samples))],
-    ["Bytes/sample", "number extra", ({ sizeBytes = 0, samples }) => (samples ? perSample(sizeBytes, samples) : "")],
+    ["Duration", "", ({ minTimeMs, maxTimeMs }) => duration(Math.ceil((maxTimeMs - minTimeMs) / 60_000) * 60)],
+    ["ID", "", ({ ulid }) => ulid],
+    ["Level", "number", ({ level }) => String(level)],
+    ["Encoding", "", ({ encoding }) => encoding],
+    ["Series", "number", ({ series }) => (series === undefined ? "" : count(series))],
+    ["Samples", "number", ({ samples }) => (samples === undefined ? "" : count(samples))],
+    ["Bytes/sample", "number", ({ sizeBytes = 0, samples }) => (samples ? perSample(sizeBytes, samples) : "")],
     ["Size", "number", ({ sizeBytes }) => (sizeBytes === undefined ? "being built" : bytes(sizeBytes))],
   ];
   if (lanes.length > 1) columns.unshift(["Shard", "", ({ shard }) => String(shard)]);
   return h(
     "table",
-    {},
+    { class: "word" },
     all.length > ROWS_MAX && h("caption", { class: "quiet" }, `The newest ${ROWS_MAX} blocks`),
     h("thead", {}, h("tr", {}, ...columns.map(([title, style]) => h("th", { class: style }, title)))),
     h(
@@ -155,7 +156,13 @@ export function blockRows(lanes: Lane[]): HTMLElement | null {
       {},
       ...all
         .slice(0, ROWS_MAX)
-        .map((block) => h("tr", {}, ...columns.map(([, style, text]) => h("td", { class: style }, text(block))))),
+        .map((block) =>
+          h(
+            "tr",
+            { "data-key": `${block.shard} ${block.ulid}` },
+            ...columns.map(([, style, text]) => h("td", { class: style }, text(block))),
+          ),
+        ),
     ),
   );
 }

@@ -1,17 +1,39 @@
 import { askData } from "../lib/api";
-import { h } from "../lib/dom";
+import { h, update } from "../lib/dom";
 import { bytes, time } from "../lib/format";
+import { Latest } from "../lib/latest";
 import { settings } from "./state";
 
-/** The cluster's settings, and this node's configuration, flags and runtime. */
-export async function configuration(): Promise<HTMLElement> {
-  const [{ yaml }, flags, runtime, build, shared] = await Promise.all([
+const asked = () =>
+  Promise.all([
     askData<{ yaml: string }>("status/config"),
     askData<Record<string, string>>("status/flags"),
     askData<Record<string, string | number>>("status/runtimeinfo"),
     askData<Record<string, string>>("status/buildinfo"),
     settings(),
   ]);
+
+/** The cluster's settings, and this node's configuration, flags and runtime. */
+export class ConfigurationView {
+  readonly element = h("div");
+  private readonly latest = new Latest(asked, () => this.redraw());
+
+  open(): Promise<void> {
+    this.redraw();
+    return this.latest.load();
+  }
+
+  /** Little of it ever changes, so it is asked for again only until the node can tell all of it. */
+  async refresh(): Promise<void> {
+    if (this.latest.failure || this.latest.value?.includes(null)) await this.latest.refresh();
+  }
+
+  redraw(): void {
+    update(this.element, ...this.latest.drawn((found) => [draw(found)]));
+  }
+}
+
+function draw([{ yaml }, flags, runtime, build, shared]: Awaited<ReturnType<typeof asked>>): HTMLElement {
   const facts = (title: string, all: [string, string | number][]) =>
     h(
       "section",
@@ -55,7 +77,7 @@ export async function configuration(): Promise<HTMLElement> {
         {},
         h("h2", {}, "Node configuration"),
         h("p", { class: "quiet" }, "null means unused, or chosen automatically."),
-        h("pre", { tabindex: 0 }, local),
+        h("pre", {}, local),
       ),
       facts("Flags", Object.entries(flags)),
     ),

@@ -44,7 +44,7 @@ function row(
   const isSilent = lastSeenMs === null || lastSeenMs > SILENT_MS;
   return h(
     "tr",
-    {},
+    { "data-key": JSON.stringify([cluster, replica]) },
     h("td", {}, cluster),
     h(
       "td",

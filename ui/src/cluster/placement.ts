@@ -1,5 +1,5 @@
 /** Where the shards of a scaled-out cluster are: problems, moves, and a grid of nodes and shards. */
-import { button, h, put } from "../lib/dom";
+import { button, h, scrolled } from "../lib/dom";
 import { bytes, count, many, roughly } from "../lib/format";
 import { type Move, type PlacedNode, type Placement, type Replica, type Shard, shardList, withHome } from "./state";
 
@@ -10,33 +10,43 @@ const WORDED_SHARDS_MAX = 12;
 const SIGNS = { leader: "●", follower: "○", listener: "◌", arriving: "↓", leaving: "↑", unavailable: "×" };
 type Kind = keyof typeof SIGNS;
 
-export class PlacementView {
-  private readonly notes = h("div", { class: "remarks" });
-  private readonly moves = h("div", { class: "scrolled" });
-  private readonly grid = h("div", { class: "scrolled" });
-  private readonly key = h(
-    "p",
-    { class: "key" },
-    ...Object.entries(SIGNS).map(([kind, sign]) => h("span", {}, h("i", { class: kind }, sign), kind)),
-  );
-  readonly element = h(
+export const drawPlacement = (placement: Placement, select: (node: string) => void): HTMLElement =>
+  h(
     "section",
-    { class: "placement", hidden: true },
+    { class: "placement" },
     h("h2", {}, "Shards"),
-    h("div", {}, this.notes, this.moves, this.grid, this.key),
+    h(
+      "div",
+      {},
+      h("div", { class: "remarks" }, ...notes(placement)),
+      moveRows(placement.moves),
+      scrolled("Grid of nodes and shards", grid(placement, select)),
+      h(
+        "p",
+        { class: "key" },
+        ...Object.entries(SIGNS).map(([kind, sign]) => h("span", {}, h("i", { class: kind }, sign), kind)),
+      ),
+      inWords(placement),
+    ),
   );
 
-  constructor(private readonly select: (node: string) => void) {}
+const describeShard = ({ shard, piece, of, copies, wantedCopies, series, blockBytes }: Shard, { home }: Placement): string =>
+  shard === home?.shard
+    ? `shard 0: members, settings and rules; ${copies} of ${wantedCopies} voters`
+    : `shard ${shard}: piece ${piece}/${of}; ${copies} of ${wantedCopies} copies; ${count(series)} series, ${bytes(blockBytes)} of blocks`;
 
-  show(placement: Placement | null): void {
-    this.element.hidden = !placement;
-    if (!placement) return;
-    const focused = [...this.grid.querySelectorAll("button")].indexOf(document.activeElement as HTMLButtonElement);
-    put(this.notes, ...notes(placement));
-    put(this.moves, placement.moves.length > 0 && moveRows(placement.moves));
-    put(this.grid, grid(placement, this.select));
-    this.grid.querySelectorAll("button")[focused]?.focus({ preventScroll: true });
-  }
+/** What the grid tells only to a pointer that rests on it. */
+function inWords(placement: Placement): HTMLElement {
+  const replica = ({ node, state, leaving, problem }: Replica) =>
+    `${node} ${[state, leaving && "leaving", problem].filter(Boolean).join(", ")}`;
+  const item = (shard: Shard) =>
+    h(
+      "li",
+      { "data-key": shard.shard },
+      describeShard(shard, placement),
+      h("p", { class: "quiet" }, shard.replicas.map(replica).join("; ")),
+    );
+  return h("details", {}, h("summary", {}, "Each shard in words"), h("ul", {}, ...withHome(placement).map(item)));
 }
 
 function notes(placement: Placement): (HTMLElement | null)[] {
@@ -99,7 +109,7 @@ function moveRows(moves: Move[]): HTMLElement {
       }[step];
       return h(
         "li",
-        {},
+        { "data-key": what },
         h("span", {}, what),
         h("progress", { max: 100, value: to ? percent(move) : 100, "aria-label": what }),
         h("span", { class: problem ? "bad" : "quiet" }, state, problem && `: ${problem}`),
@@ -115,7 +125,7 @@ function kindOf({ state, leaving }: Replica): Kind {
 }
 
 function grid(placement: Placement, select: (node: string) => void): HTMLElement {
-  const { nodes, home, moves } = placement;
+  const { nodes, moves } = placement;
   const shards = withHome(placement);
   const isWorded = placement.shards.length <= WORDED_SHARDS_MAX;
   const word = (text: string) => isWorded && h("span", { class: "extra" }, text);
@@ -129,23 +139,20 @@ function grid(placement: Placement, select: (node: string) => void): HTMLElement
     const title = `shard ${shard} on ${node.name}: ${[state, done, replica.problem].filter(Boolean).join(", ")}`;
     return h("td", { class: kind, title, "aria-label": title }, SIGNS[kind], word(` ${done || state}`));
   };
-  const head = ({ shard, piece, of, leader, paused, copies, wantedCopies, series, blockBytes }: Shard) =>
+  const head = (shard: Shard) =>
     h(
       "th",
       {
         scope: "col",
-        class: paused ? "warn" : !leader || copies < wantedCopies ? "bad" : "",
-        title:
-          shard === home?.shard
-            ? `shard 0: members, settings and rules\n${copies} of ${wantedCopies} voters`
-            : `shard ${shard}, piece ${piece}/${of}\n${copies} of ${wantedCopies} copies\n${count(series)} series, ${bytes(blockBytes)} of blocks`,
+        class: shard.paused ? "warn" : !shard.leader || shard.copies < shard.wantedCopies ? "bad" : "",
+        title: describeShard(shard, placement),
       },
-      h("span", {}, word("shard "), shard),
+      h("span", {}, word("shard "), shard.shard),
     );
   const row = (node: PlacedNode) =>
     h(
       "tr",
-      {},
+      { "data-key": node.name },
       h(
         "th",
         { scope: "row" },
@@ -159,7 +166,7 @@ function grid(placement: Placement, select: (node: string) => void): HTMLElement
         h(
           "td",
           { class: "held extra" },
-          node.up && `${count(node.series ?? 0)} series, ${bytes(node.blockBytes ?? 0)} of blocks`,
+          node.up && node.series !== undefined && `${count(node.series)} series, ${bytes(node.blockBytes ?? 0)} of blocks`,
         ),
     );
   return h(

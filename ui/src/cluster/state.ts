@@ -1,6 +1,7 @@
 /** How the cluster stands, asked again and again. */
 import { ask } from "../lib/api";
 import { many } from "../lib/format";
+import { rememberNodes } from "../lib/nodes";
 
 export interface Member {
   name: string;
@@ -27,6 +28,9 @@ export interface Status {
   leader: { name: string } | null;
   /** By shard number. A retired shard has no piece, and only local replicas know their leader. */
   shards: { leader: { name: string } | null; piece: string | null }[];
+  members: { name: string; http: string }[];
+  /** Only with TLS. */
+  security?: object;
   scaledOut?: boolean;
 }
 
@@ -116,6 +120,8 @@ export async function cluster(): Promise<Cluster> {
   const patience = AbortSignal.timeout(PATIENCE_MS);
   const listed = () => ask<{ members: Member[]; change: string }>("cluster/members", {}, patience);
   const status = await ask<Status>("cluster/status", {}, patience);
+  // A node that starts knows the others, although it refuses what follows.
+  rememberNodes({ self: status.node, hasTls: status.security !== undefined, members: status.members });
   if (!status.scaledOut) return { ...(await listed()), status, placement: null };
   const placement = await ask<Placement>("cluster/placement", { details: "true" }, patience);
   const members = placement.nodes.map((node) => ({ ...node, lag: node.lag ?? null }));
@@ -140,11 +146,11 @@ export const leaders = ({ status, placement }: Cluster): Pick<Shard, "shard" | "
 export const leaderless = (state: Cluster): number[] =>
   leaders(state).flatMap(({ shard, leader, paused }) => (leader || paused ? [] : [shard]));
 
-/** Whether nothing was ever written. */
+/** Whether nothing was ever written. A node that is not ready may not have read its log yet. */
 export const isBlank = ({ status, placement }: Cluster): boolean =>
   placement
     ? placement.shards.every(({ copies, series, blockBytes }) => copies > 0 && series + blockBytes === 0)
-    : status.series === 0 && status.blocks === 0;
+    : status.ready && status.series === 0 && status.blocks === 0;
 
 const LISTED_MAX = 4;
 

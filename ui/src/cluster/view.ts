@@ -1,90 +1,64 @@
 /** The nodes and the blocks. */
 import { ask, values } from "../lib/api";
-import { h, put } from "../lib/dom";
-import { bytes, clock, many } from "../lib/format";
+import { type Child, h, scrolled, update } from "../lib/dom";
+import type { Latest } from "../lib/latest";
+import { refresh } from "../lib/steady";
 import { type Block, blockRows, blockTotals, drawBlocks, type Lane, share } from "./blocks";
+import { card, type Measures } from "./card";
 import { Outages } from "./outages";
-import { drawPairs, pairs } from "./pairs";
-import { PlacementView } from "./placement";
-import {
-  type Cluster,
-  FEW_NODES,
-  leaderless,
-  leaders,
-  type Member,
-  type Settings,
-  type Status,
-  settings,
-  shardList,
-} from "./state";
+import { drawPairs, type Pair, pairs } from "./pairs";
+import { drawPlacement } from "./placement";
+import { type Cluster, FEW_NODES, type Member, type Settings, type Status, settings, shardList } from "./state";
 
 const MEASURED = ["raft_tsdb_disk_free_bytes", "raft_tsdb_disk_size_bytes"];
 
 /** A listing that costs many requests is repeated only after this long for each of them. */
 const REQUEST_PAUSE_MS = 1000;
 
-type Measures = Record<string, number>;
-
 export class ClusterView {
-  readonly element: HTMLElement;
-  private readonly nodes = h("div", { class: "nodes" });
-  private readonly pairs = h("section", { class: "pairs", hidden: true });
-  private readonly blocks = h("div", { class: "blocks" }, "Loading…");
-  private readonly since = h("p", { class: "bad", hidden: true });
+  readonly element = h("div", { class: "cluster" });
   private readonly statuses = new Map<string, Status>();
   private measures = new Map<string, Measures>();
-  private state: Cluster | null = null;
   private readonly outages = new Outages();
-  private readonly blockTable = h("div", { class: "scrolled" });
+  private pairs: Pair[] = [];
+  private arePairsOld = false;
   private settings: Settings | null = null;
   private lanes: Lane[] = [];
-  private readonly unlisted = h("p", { class: "bad" });
-  private readonly placement = new PlacementView((name) => this.select(name));
+  private unlisted = "";
   private selected = "";
   private pairsDueAt = 0;
   private blocksDueAt = 0;
 
-  constructor() {
-    this.element = h(
-      "div",
-      {},
-      this.since,
-      this.placement.element,
-      h("h2", {}, "Nodes"),
-      this.nodes,
-      this.pairs,
-      h("h2", {}, "Blocks"),
-      this.unlisted,
-      this.blocks,
-      this.blockTable,
-    );
-    new ResizeObserver(() => this.redraw()).observe(this.blocks);
+  /** The header keeps the state current, and calls `changed`. */
+  constructor(private readonly state: Latest<Cluster>) {
+    addEventListener("resize", () => this.redraw());
   }
 
-  /** A new state, or that there is none since a time. */
-  show(state: Cluster | null, answeredAt: number): void {
-    this.nodes.classList.toggle("old", state === null);
-    if (state === null) this.pairs.classList.add("old");
-    this.blocks.classList.toggle("old", state === null);
-    this.blockTable.classList.toggle("old", state === null);
-    this.placement.element.classList.toggle("old", state === null);
-    this.since.hidden = state !== null;
-    this.since.textContent =
-      answeredAt > 0 ? `This node does not answer. Showing the state at ${clock(answeredAt)}.` : "This node does not answer.";
-    if (!state) return;
-    this.state = state;
-    this.outages.observe(state.members, answeredAt);
-    this.draw();
-    if (!this.element.isConnected) return;
-    this.placement.show(state.placement);
-    this.details(state);
+  async open(): Promise<void> {
+    this.redraw();
+    await this.state.load();
+    this.showBlocks();
+  }
+
+  changed(): void {
+    const { value, failure, answeredAt } = this.state;
+    if (value && !failure) {
+      this.outages.observe(value.members, answeredAt);
+      if (this.element.isConnected) this.details(value);
+    }
+    if (this.element.isConnected && this.lanes.length === 0) this.showBlocks();
+    this.redraw();
+  }
+
+  redraw(paint = refresh): void {
+    if (this.element.isConnected) paint(this.element, ...this.state.drawn((state) => this.draw(state)));
   }
 
   private select(name: string): void {
     this.selected = name;
-    this.draw();
-    this.nodes.querySelector(`[data-node="${CSS.escape(name)}"]`)?.scrollIntoView({ block: "nearest" });
-    if (this.state) this.details(this.state);
+    this.redraw(update);
+    this.element.querySelector(`.node[data-key="${CSS.escape(name)}"]`)?.scrollIntoView({ block: "nearest" });
+    this.details(this.state.value!);
   }
 
   /** The members that get a card. */
@@ -95,173 +69,107 @@ export class ClusterView {
 
   /** What each node tells of itself, as soon as it does. */
   private details(state: Cluster): void {
+    const redraw = () => this.redraw();
     for (const member of this.detailed(state)) {
       const { name, lag } = member;
-      if (lag === null) this.outages.lookUp(member).then(() => this.draw());
+      if (lag === null) this.outages.lookUp(member).then(redraw);
       if (lag === null || name === state.status.node) continue;
-      ask<Status>(`cluster/members/${encodeURIComponent(name)}/status`).then(
-        (status) => {
-          this.statuses.set(name, status);
-          this.draw();
-        },
-        () => this.statuses.delete(name),
-      );
+      ask<Status>(`cluster/members/${encodeURIComponent(name)}/status`)
+        .then(
+          (status) => this.statuses.set(name, status),
+          () => this.statuses.delete(name),
+        )
+        .then(redraw);
     }
     measured().then(
       (found) => {
         this.measures = found;
-        this.draw();
+        redraw();
       },
       () => this.measures.clear(),
     );
     if (Date.now() < this.pairsDueAt) return;
     if (state.members.length > FEW_NODES) this.pairsDueAt = Date.now() + state.members.length * REQUEST_PAUSE_MS;
-    pairs().then(
-      (found) => {
-        this.pairs.hidden = found.length === 0;
-        this.pairs.classList.remove("old");
-        put(this.pairs, h("h2", {}, "HA pairs"), h("div", { class: "scrolled" }, drawPairs(found)));
-      },
-      () => this.pairs.classList.add("old"),
-    );
+    pairs()
+      .catch(() => null)
+      .then((found) => {
+        this.pairs = found ?? this.pairs;
+        this.arePairsOld = found === null;
+        redraw();
+      });
   }
 
   async showBlocks(): Promise<void> {
-    if (Date.now() < this.blocksDueAt) return;
-    try {
-      const { shards } = await ask<Status>("cluster/status");
-      this.settings = await settings();
-      const owners = shards.flatMap(({ piece }, shard) => (piece === null ? [] : [shard]));
-      const lanes: Lane[] = [];
-      const failed: number[] = [];
-      let reason = "";
-      this.blocksDueAt = Date.now() + owners.length * REQUEST_PAUSE_MS;
-      // One at a time: the browser has few connections, and the summary must not queue behind these.
-      for (const shard of owners) {
-        try {
-          lanes.push({ shard, blocks: (await ask<{ blocks: Block[] }>("cluster/blocks", { shard })).blocks.map(share) });
-        } catch (failure) {
-          failed.push(shard);
-          reason = (failure as Error).message;
-        }
+    const { value, failure } = this.state;
+    if (!value || failure || Date.now() < this.blocksDueAt) return;
+    const owners = value.status.shards.flatMap(({ piece }, shard) => (piece === null ? [] : [shard]));
+    const lanes: Lane[] = [];
+    const failed: number[] = [];
+    let reason = "";
+    this.blocksDueAt = Date.now() + owners.length * REQUEST_PAUSE_MS;
+    this.settings = await settings();
+    // One at a time: the browser has few connections, and the summary must not queue behind these.
+    for (const shard of owners) {
+      try {
+        lanes.push({ shard, blocks: (await ask<{ blocks: Block[] }>("cluster/blocks", { shard })).blocks.map(share) });
+      } catch (failure) {
+        failed.push(shard);
+        reason = (failure as Error).message;
       }
-      put(this.unlisted, failed.length > 0 && `Failed to list the blocks of ${shardList(failed)}: ${reason}`);
-      if (lanes.length > 0) this.lanes = lanes;
-      else if (this.lanes.length === 0) put(this.blocks);
-      this.redraw();
-    } catch (failure) {
-      if (this.lanes.length === 0) put(this.blocks, (failure as Error).message);
     }
+    this.unlisted = failed.length > 0 ? `Failed to list the blocks of ${shardList(failed)}: ${reason}` : "";
+    if (lanes.length > 0) this.lanes = lanes;
+    this.redraw();
   }
 
-  redraw(): void {
-    if (this.lanes.length === 0 || this.blocks.clientWidth === 0) return;
-    put(this.blocks, blockTotals(this.lanes, this.settings), drawBlocks(this.lanes, this.blocks.clientWidth));
-    put(this.blockTable, blockRows(this.lanes));
-  }
-
-  private draw(): void {
-    const { state } = this;
-    if (!state) return;
+  private draw(state: Cluster): Child[] {
     const members = this.detailed(state);
-    put(
-      this.nodes,
-      ...members.map((member) => {
-        const status = member.name === state.status.node ? state.status : this.statuses.get(member.name);
-        return card(
-          member,
-          member.lag === null ? undefined : status,
-          state,
-          this.measures.get(member.http) ?? {},
-          this.outages.describe(member.name, Date.now() / 1000),
-        );
-      }),
-      members.length < state.members.length && h("p", { class: "quiet" }, "Select a node in the grid to see its details."),
-    );
+    const cardOf = (member: Member) => {
+      const status = member.name === state.status.node ? state.status : this.statuses.get(member.name);
+      const lastSeen = this.outages.describe(member.name, Date.now() / 1000);
+      return card(member, member.lag === null ? undefined : status, state, this.measures.get(member.http) ?? {}, lastSeen);
+    };
+    return [
+      state.placement && drawPlacement(state.placement, (name) => this.select(name)),
+      h("h2", {}, "Nodes"),
+      h(
+        "div",
+        { class: "nodes" },
+        ...members.map(cardOf),
+        members.length < state.members.length && h("p", { class: "quiet" }, "Select a node in the grid to see its details."),
+      ),
+      this.pairs.length > 0 &&
+        h(
+          "section",
+          { class: this.arePairsOld ? "pairs outdated" : "pairs" },
+          h("h2", {}, "HA pairs"),
+          scrolled("HA pairs", drawPairs(this.pairs)),
+        ),
+      h("h2", {}, "Blocks"),
+      h("div", { class: "blocks" }, ...this.blocks()),
+    ];
+  }
+
+  private blocks(): Child[] {
+    const { lanes, unlisted } = this;
+    const failure = unlisted !== "" && h("p", { class: "bad" }, unlisted);
+    if (lanes.length === 0) return [failure || "Loading…"];
+    const rows = blockRows(lanes);
+    return [
+      failure,
+      blockTotals(lanes, this.settings),
+      drawBlocks(lanes, this.element.clientWidth),
+      rows && scrolled("Blocks", rows),
+    ];
   }
 }
 
-/** What the nodes have written of themselves, by their address. */
+/** What the nodes have written of themselves, by their address. A stale read needs no majority. */
 async function measured(): Promise<Map<string, Measures>> {
   const found = new Map<string, Measures>();
-  for (const { metric, value } of await values(
-    `sum by (__name__, instance) ({__name__=~"${MEASURED.join("|")}", job="raft-tsdb"})`,
-  )) {
+  const query = `sum by (__name__, instance) ({__name__=~"${MEASURED.join("|")}", job="raft-tsdb"})`;
+  for (const { metric, value } of await values(query, { consistency: "stale" })) {
     found.set(metric.instance, { ...found.get(metric.instance), [metric.__name__]: value });
   }
   return found;
 }
-
-function card(member: Member, status: Status | undefined, state: Cluster, measures: Measures, lastSeen: string): HTMLElement {
-  const led = leaders(state).flatMap(({ leader, shard }) => (leader === member.name ? [shard] : []));
-  const isSilent = member.lag === null;
-  const facts: [string, ...(Node | string)[]][] = [["Address", member.http]];
-  if (member.lag !== null) facts.push(["Behind", many(member.lag, "entry", "entries")]);
-  else facts.push(["Last seen", lastSeen]);
-  if (status && !status.ready) facts.push(["Not ready", status.reason]);
-  if (status?.headBytes !== undefined && status.headBytesMax) {
-    const used = meter(
-      status.headBytes / status.headBytesMax,
-      `${bytes(status.headBytes)} of ${bytes(status.headBytesMax)} used`,
-    );
-    facts.push([
-      "Head",
-      used,
-      ` ${many(status.series ?? 0, "series", "series")}, `,
-      h("span", { class: "unbroken" }, bytes(status.headBytes)),
-    ]);
-  }
-  if (status?.headFilledBy) facts.push(["Filled by", status.headFilledBy]);
-  const { raft_tsdb_disk_free_bytes: free, raft_tsdb_disk_size_bytes: size } = measures;
-  if (!isSilent && size > 0)
-    facts.push([
-      "Disk",
-      meter(1 - free / size, `${bytes(size - free)} of ${bytes(size)} used`),
-      " ",
-      h("span", { class: "unbroken" }, `${bytes(free)} free`),
-    ]);
-  if (status?.disk && status.disk !== "room") facts.push(["Disk", bad(status.disk)]);
-  if (status?.clock === "unfit" || status?.clock === "disputed")
-    facts.push(["Clock", bad(`${status.clock}, ${status.clockOffsetMs ?? "?"} ms off`)]);
-  if (status?.cpu === "starved") facts.push(["CPU", bad("overloaded")]);
-  if (status?.version) facts.push(["Version", status.version]);
-  return h(
-    "article",
-    { class: `node${led.length > 0 ? " leads" : ""}${isSilent ? " silent" : ""}`, "data-node": member.name },
-    h(
-      "h3",
-      {},
-      member.name,
-      h("span", {}, ` ${role(member, led, state)}${member.name === state.status.node ? " · this node" : ""}`),
-    ),
-    h("dl", {}, ...facts.flatMap(([name, ...what]) => [h("dt", {}, name), h("dd", {}, ...what)])),
-    isSilent && advice(member, state),
-  );
-}
-
-/** Then only some nodes have each shard, and nodes that never vote in shard 0 are full members. */
-const hasFixedCopies = ({ placement }: Cluster) => placement !== null && placement.replicas !== "all";
-
-function role(member: Member, led: number[], state: Cluster): string {
-  const shards = leaders(state);
-  if (member.lag === null) return "does not answer";
-  if (led.length > 0) return shards.length === 1 ? "leads" : `leads ${shardList(led)}`;
-  if (member.role === "listener" && !hasFixedCopies(state)) return "is being added";
-  if (state.placement?.nodes.find(({ name }) => name === member.name)?.shards.length === 0) return "has no shards";
-  return shards.some(({ leader }) => leader) ? "follows" : "has no leader";
-}
-
-function advice({ name }: Member, state: Cluster): HTMLElement {
-  const [voters, help] = hasFixedCopies(state)
-    ? ["each shard's copies", "docs/scaling.md"]
-    : ["the nodes", "raft-tsdb recover --help"];
-  const next =
-    leaderless(state).length === 0
-      ? ["If its data is lost, start it with an empty data directory and run ", h("code", {}, `raft-tsdb replace-node ${name}`)]
-      : [`Writes need a majority of ${voters}. If the majority is lost for good, see `, h("code", {}, help)];
-  return h("p", { class: "advice" }, "Check its log and network, and restart it: it catches up by itself. ", ...next);
-}
-
-const bad = (text: string) => h("span", { class: "bad" }, text);
-
-const meter = (share: number, title: string) => h("meter", { value: share, high: 0.85, title });

@@ -1,6 +1,8 @@
-import { button, h, put } from "../lib/dom";
+import { request } from "../lib/api";
+import { button, type Child, h } from "../lib/dom";
 import { bytes, count, elapsed } from "../lib/format";
 import { listing } from "../lib/listing";
+import { explain } from "../lib/trouble";
 import { type Caller, callerText, ReportView } from "./report";
 
 interface Listed {
@@ -46,17 +48,24 @@ const asker = {
 };
 
 export function queriesView(): ReportView<Queries> {
-  const told = h("p", { role: "status" });
+  let outcome: string | Error = "";
+  let canceled = "";
   const cancel = async (id: string): Promise<void> => {
-    // Without the tenant's header: only the operator may cancel.
-    const answer = await fetch(`api/v1/cluster/queries/cancel?id=${encodeURIComponent(id)}`, { method: "POST" }).catch(
-      () => null,
-    );
-    told.className = answer?.ok ? "good" : "bad";
-    put(told, answer ? await answer.text() : "No answer from this node");
-    await view.show();
+    if (id === canceled) return; // the second click of a double click
+    canceled = id;
+    try {
+      // Without the tenant's header: only the operator may cancel.
+      outcome = await (await request(`api/v1/cluster/queries/cancel?id=${encodeURIComponent(id)}`, { method: "POST" })).text();
+    } catch (failure) {
+      outcome = failure as Error;
+      canceled = "";
+    }
+    view.redraw();
+    await view.open();
   };
-  const draw = ({ running, costliest }: Queries): HTMLElement[] => [
+  const draw = ({ running, costliest }: Queries): Child[] => [
+    h("p", { class: "good", role: "status" }, typeof outcome === "string" && outcome !== "" && outcome),
+    outcome instanceof Error && explain(outcome),
     h(
       "section",
       {},
@@ -70,6 +79,7 @@ export function queriesView(): ReportView<Queries> {
           Action: (each) => button("Cancel", () => cancel(each.id)),
         },
         "No query is running.",
+        (each) => each.id,
       ),
     ),
     h(
@@ -87,6 +97,7 @@ export function queriesView(): ReportView<Queries> {
           Memory: (each) => bytes(each.memoryBytesMax),
         },
         "No query has ended yet.",
+        (each) => JSON.stringify(each.asked),
       ),
     ),
     h(
@@ -95,6 +106,6 @@ export function queriesView(): ReportView<Queries> {
       "Only administrators see the queries of other users. Samples and memory are the most that one run took.",
     ),
   ];
-  const view = new ReportView(() => "cluster/queries", draw, told);
+  const view = new ReportView(() => "cluster/queries", draw);
   return view;
 }

@@ -1,7 +1,9 @@
 /** What the views of reports about all nodes share. */
 import { ask } from "../lib/api";
-import { h, put } from "../lib/dom";
-import { clock } from "../lib/format";
+import { type Child, h, update } from "../lib/dom";
+import { Latest } from "../lib/latest";
+import { refresh } from "../lib/steady";
+import { withCode } from "../lib/trouble";
 
 export interface Caller {
   user: string;
@@ -12,48 +14,50 @@ export interface Caller {
 
 export class ReportView<T extends { silentNodes: string[] }> {
   readonly element: HTMLElement;
-  private readonly failure = h("p", { class: "bad", role: "alert", hidden: true });
-  private readonly body = h("div", {}, h("p", { class: "quiet", role: "status" }, "Asking all nodes…"));
-  private answeredAt = 0;
-  private asked = 0;
+  private readonly body = h("div");
+  private readonly latest = new Latest(
+    async () => {
+      const path = this.path();
+      return { path, report: await ask<T>(path) };
+    },
+    () => this.redraw(),
+  );
+  private drawnPath: string | undefined;
 
   constructor(
     private readonly path: () => string,
-    private readonly draw: (report: T) => HTMLElement[],
+    private readonly draw: (report: T) => Child[],
     ...above: HTMLElement[]
   ) {
-    this.element = h("div", { class: "report" }, ...above, this.failure, this.body);
+    this.element = h("div", { class: "report" }, ...above, this.body);
+    this.redraw();
   }
 
-  /** Leaves text alone that is being copied. */
-  async refresh(): Promise<void> {
-    if (getSelection()?.isCollapsed !== false) await this.show();
+  open(): Promise<void> {
+    return this.latest.load();
   }
 
-  async show(): Promise<void> {
-    const turn = ++this.asked;
-    try {
-      const report = await ask<T>(this.path());
-      if (turn !== this.asked) return;
-      this.answeredAt = Date.now() / 1000;
-      this.failure.hidden = true;
-      const silent = report.silentNodes.join(", ");
-      put(
-        this.body,
-        silent !== "" && h("p", { class: "warning" }, `This lacks the nodes that did not answer: ${silent}`),
+  refresh(): Promise<void> {
+    return this.latest.refresh();
+  }
+
+  redraw(): void {
+    const path = this.latest.value?.path;
+    // Another path means that the user has searched or chosen, and so expects other rows.
+    (path === this.drawnPath ? refresh : update)(
+      this.body,
+      ...this.latest.drawn(({ report }) => [
+        report.silentNodes.length > 0 &&
+          h("p", { class: "warning" }, `This lacks the nodes that did not answer: ${report.silentNodes.join(", ")}`),
         ...this.draw(report),
-      );
-    } catch (failure) {
-      if (this.answeredAt === 0) put(this.body);
-      this.failure.hidden = false;
-      put(this.failure, (failure as Error).message, this.answeredAt > 0 && `. Showing the state of ${clock(this.answeredAt)}`);
-    }
+      ]),
+    );
+    this.drawnPath = path;
   }
 }
 
-/** The node's own advice, in which backticks mark commands. */
-export const advice = (text: string): HTMLElement =>
-  h("p", { class: "quiet" }, ...text.split("`").map((part, place) => (place % 2 ? h("code", {}, part) : part)));
+/** The node's own advice. */
+export const advice = (text: string): HTMLElement => h("p", { class: "quiet" }, ...withCode(text));
 
 export function callerText({ user, label, address }: Caller): string {
   const who = [user && `user ${user}`, label].filter(Boolean).join(" ");

@@ -44,7 +44,7 @@ export function sendersView(): ReportView<Senders> {
     type: "search",
     placeholder: "User, address or agent",
     "aria-label": "Search senders",
-    oninput: () => view.show(),
+    oninput: () => view.open(),
   });
   const view = new ReportView(() => `cluster/senders?search=${encodeURIComponent(search.value)}`, draw, search);
   return view;
@@ -65,6 +65,7 @@ function draw({ senders, omitted }: Senders): HTMLElement[] {
       Problems: ({ refusals, warnings = [] }) => h("div", {}, ...warnings.map(warning), ...refusals.map(refusal)),
     },
     "No such sender has written in the last day.",
+    ({ caller, protocol }) => JSON.stringify([caller, protocol]),
   );
   return [
     h(
@@ -80,7 +81,7 @@ function draw({ senders, omitted }: Senders): HTMLElement[] {
 const warning = (each: Warning): HTMLElement =>
   h(
     "div",
-    {},
+    { "data-key": `warning ${each.reason}` },
     h(
       "p",
       {},
@@ -93,7 +94,7 @@ const warning = (each: Warning): HTMLElement =>
 const refusal = (each: Refused): HTMLElement =>
   h(
     "div",
-    {},
+    { "data-key": `refusal ${each.reason}` },
     h(
       "p",
       {},

@@ -61,6 +61,7 @@ function draw({ label, tenants, omitted }: Tenants): HTMLElement[] {
       Views: ({ name }) => h("span", {}, viewOf(name, "Metrics"), " ", viewOf(name, "Rules")),
     },
     "No tenant has active series or has sent a request yet. Series in blocks are not counted.",
+    ({ name }) => name,
   );
   const usage = h(
     "section",
@@ -87,5 +88,10 @@ const largest = ({ name, largestMetrics }: Tenant): HTMLElement =>
     "section",
     {},
     h("h2", {}, `Largest metrics of ${name}`),
-    listing(largestMetrics, { Metric: (each) => h("code", {}, each.name), Series: (each) => count(each.series) }, ""),
+    listing(
+      largestMetrics,
+      { Metric: (each) => h("code", {}, each.name), Series: (each) => count(each.series) },
+      "",
+      (each) => each.name,
+    ),
   );

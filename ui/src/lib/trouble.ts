@@ -12,7 +12,7 @@ export function troubleOf(failure: Error): Trouble {
   if (failure.status === 401) return "signed out";
   if (failure.status === 403) return "forbidden";
   if (!failure.isUnavailable) return "other";
-  if (/no leader|majority|consistency=stale/.test(failure.message)) return "no majority";
+  if (/no leader|majority|consistency=stale/i.test(failure.message)) return "no majority";
   return /not ready|does not know yet/.test(failure.message) ? "not ready" : "unavailable";
 }
 

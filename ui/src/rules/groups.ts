@@ -31,6 +31,8 @@ export interface Group {
   file: string;
   interval: number;
   lastEvaluation: string;
+  /** The time for which the rules last asked, which is earlier if the group looks into the past or is late. */
+  lastQueryTime?: string;
   /** Nodes of earlier releases leave it out. */
   health?: "unknown" | "ok" | "late" | "err";
   /** Why it is late or fails. */
@@ -49,13 +51,16 @@ export function isIn(rule: Rule, state: State): boolean {
 }
 
 const describe = ({ labels = {}, annotations = {} }: Rule | Alert): string =>
-  [...Object.entries(labels).map(([name, value]) => `${name}=${value}`), ...Object.values(annotations)].join(" ");
+  [...Object.entries(labels), ...Object.entries(annotations)].map(([name, value]) => `${name}=${value}`).join(" ");
+
+/** Small letters alone would not do: a capital sigma has two of them, and ß has two capitals. */
+const withoutCase = (text: string): string => text.toLowerCase().toUpperCase();
 
 /** Keeps the rules and alerts that contain every word of the search and are in the state, if one is given. */
 export function filterGroups(groups: Group[], search: string, state: State | null): Group[] {
-  const words = search.toLowerCase().split(/\s+/).filter(Boolean);
+  const words = withoutCase(search).split(/\s+/).filter(Boolean);
   if (words.length === 0 && state === null) return groups;
-  const matches = (text: string) => words.every((word) => text.toLowerCase().includes(word));
+  const matches = (text: string) => words.every((word) => withoutCase(text).includes(word));
   const isAlertState = state === "firing" || state === "pending";
   const narrow = (group: Group, rule: Rule): Rule[] => {
     if (state !== null && !isIn(rule, state)) return [];

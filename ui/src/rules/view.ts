@@ -1,132 +1,146 @@
 /** The rules of the cluster, how they fare, and their alerts. */
-import { askData, toNumber } from "../lib/api";
-import { button, h, put } from "../lib/dom";
-import { count, duration, many, roughly, short, time } from "../lib/format";
-import { seriesElement } from "../lib/labels";
+import { ask, askData } from "../lib/api";
+import { button, type Child, h, update } from "../lib/dom";
+import { count, duration, many } from "../lib/format";
+import { Latest } from "../lib/latest";
+import { refresh } from "../lib/steady";
 import { tenant, withTenant } from "../lib/tenant";
-import { type Alert, filterGroups, type Group, isIn, type Rule, STATES, type State } from "./groups";
-
-const MOODS: Record<string, string> = { firing: "bad", pending: "warn", failing: "bad" };
+import { RANGE_FIRST, writeLink } from "../query/link";
+import { ago, alertTable, MOODS, table } from "./alerts";
+import { filterGroups, type Group, isIn, type Rule, STATES, type State } from "./groups";
 
 /** With more rules than this to show, groups start collapsed. */
 const EXPANDED_RULES_MAX = 100;
 
-const idOf = ({ file, name }: Group): string => `group:${encodeURIComponent(file)}/${encodeURIComponent(name)}`;
+const idOf = ({ file, name }: Group): string => `${encodeURIComponent(file)}/${encodeURIComponent(name)}`;
 
-const ago = (at: string): string => roughly(Math.max(0, Date.now() - Date.parse(at)) / 1000);
+interface Listed {
+  groups: Group[];
+  /** Why they may be old. */
+  warnings: string[];
+  isUnheard: boolean;
+}
+
+/** A stale read needs no majority, and the node says when it may be more than a moment old. */
+async function listed(): Promise<Listed> {
+  const [{ data, warnings = [] }, known] = await Promise.all([
+    ask<{ data: { groups: Group[] }; warnings?: string[] }>("rules", { consistency: "stale" }),
+    // The Alertmanagers are the operator's.
+    tenant ? null : askData<{ activeAlertmanagers: unknown[] }>("alertmanagers").catch(() => null),
+  ]);
+  return { groups: data.groups, warnings, isUnheard: known?.activeAlertmanagers.length === 0 };
+}
+
+/** In whole seconds, as an address has them. Undefined before the first evaluation. */
+function queryTime({ lastQueryTime, lastEvaluation }: Group): number | undefined {
+  const seconds = Math.ceil(Date.parse(lastQueryTime ?? lastEvaluation) / 1000);
+  return seconds > 0 ? seconds : undefined;
+}
 
 export class RulesView {
-  private groups: Group[] = [];
+  readonly element = h("div", { class: "rules" });
+  private readonly latest = new Latest(listed, () => this.redraw());
+  private search = "";
   private state: State | null = null;
   /** What the user expanded or collapsed, which a refresh must keep. */
   private readonly expanded = new Map<string, boolean>();
-  private readonly search = h("input", {
-    type: "search",
-    placeholder: "Search names, expressions and labels",
-    "aria-label": "Search rules",
-    oninput: () => this.filter(this.state),
-  });
-  private readonly filters = [null, ...STATES].map((state) => ({
-    state,
-    toggle: button("", () => this.filter(state), { class: "toggle" }),
-  }));
-  private readonly controls = h(
-    "div",
-    { class: "above", hidden: true },
-    this.search,
-    ...this.filters.map(({ toggle }) => toggle),
-    button("Expand all", () => this.expand(this.groups, true), { class: "link" }),
-    button("Collapse all", () => this.expand(this.groups, false), { class: "link" }),
-  );
-  private readonly failure = h("p", { class: "bad", role: "alert" });
-  private readonly unheard = h(
-    "p",
-    { class: "warning", hidden: true },
-    "No Alertmanager is set, so nobody is notified of alerts. See the setting alertmanagers.",
-  );
-  private readonly list = h("div");
-  readonly element = h("div", { class: "rules" }, this.controls, this.failure, this.unheard, this.list);
 
-  /** `ask` opens an expression as a query. */
+  /** `ask` opens an expression as a query, at a time in seconds. */
   constructor(
-    private readonly ask: (expression: string) => void,
-    private readonly hasTenants: boolean,
-  ) {
-    if (hasTenants && !tenant) {
-      this.element.prepend(
+    private readonly ask: (expression: string, at?: number) => void,
+    private readonly hasTenants: () => boolean,
+  ) {}
+
+  /** A link may name a state, to show only the rules that are in it. */
+  open(state?: string): Promise<void> {
+    this.state = STATES.find((each) => each === state) ?? this.state;
+    this.redraw(update);
+    return this.latest.load();
+  }
+
+  refresh(): Promise<void> {
+    return this.latest.refresh();
+  }
+
+  redraw(paint = refresh): void {
+    paint(
+      this.element,
+      this.hasTenants() &&
+        !tenant &&
         h("p", { class: "quiet" }, "These are the operator's rules. For a tenant's, choose it at the top of the page."),
-      );
-    }
+      ...this.latest.drawn((found) => [
+        ...found.warnings.map((text) => h("p", { class: "warning", role: "status" }, `Showing what this node has; ${text}.`)),
+        ...(found.groups.length === 0 ? this.none() : this.draw(found)),
+      ]),
+    );
   }
 
-  async show(): Promise<void> {
-    try {
-      const { groups } = await askData<{ groups: Group[] }>("rules");
-      this.groups = groups;
-      put(this.failure);
-      this.list.classList.remove("old");
-      this.draw();
-      if (tenant) return; // the Alertmanagers are the operator's
-      const known = await askData<{ activeAlertmanagers: unknown[] }>("alertmanagers").catch(() => null);
-      this.unheard.hidden = groups.length === 0 || known?.activeAlertmanagers.length !== 0;
-    } catch (failure) {
-      put(this.failure, (failure as Error).message);
-      this.list.classList.add("old");
-    }
-  }
-
-  private filter(state: State | null): void {
+  private filter(search: string, state: State | null): void {
+    this.search = search;
     this.state = state;
     this.expanded.clear(); // or a collapsed group would hide what was found
-    this.draw();
+    this.redraw(update);
   }
 
   private expand(groups: Group[], isExpanded: boolean): void {
     for (const group of groups) this.expanded.set(idOf(group), isExpanded);
-    this.draw();
+    this.redraw(update);
   }
 
-  private drawFilters(): void {
-    for (const { state, toggle } of this.filters) {
-      const found = filterGroups(this.groups, this.search.value, state).flatMap(({ rules }) => rules);
-      toggle.textContent = `${state ?? "all"} ${count(found.length)}`;
-      toggle.setAttribute("aria-pressed", String(state === this.state));
-    }
+  private none(): Child[] {
+    return [
+      h("h2", {}, "Rules"),
+      h(
+        "p",
+        {},
+        `${tenant ? "This tenant" : "The cluster"} has no rules${this.hasTenants() && !tenant ? " of its own" : ""}. To load a Prometheus rule file: `,
+        h("code", {}, `raft-tsdb rules load FILE${tenant && ` --tenant ${tenant}`}`),
+      ),
+    ];
   }
 
-  private draw(): void {
-    this.controls.hidden = this.groups.length === 0;
-    if (this.groups.length === 0) {
-      put(
-        this.list,
-        h("h2", {}, "Rules"),
-        h(
-          "p",
-          {},
-          `${tenant ? "This tenant" : "The cluster"} has no rules${this.hasTenants && !tenant ? " of its own" : ""}. To load a Prometheus rule file: `,
-          h("code", {}, `raft-tsdb rules load FILE${tenant && ` --tenant ${tenant}`}`),
-        ),
-      );
-      return;
-    }
-    this.drawFilters();
-    const groups = filterGroups(this.groups, this.search.value, this.state);
+  private controls(groups: Group[]): HTMLElement {
+    const toggle = (state: State | null) => {
+      const found = filterGroups(groups, this.search, state).flatMap(({ rules }) => rules);
+      return button(`${state ?? "all"} ${count(found.length)}`, () => this.filter(this.search, state), {
+        class: "toggle",
+        "aria-pressed": String(state === this.state),
+      });
+    };
+    return h(
+      "div",
+      { class: "above controls" },
+      h("input", {
+        type: "search",
+        value: this.search,
+        placeholder: "Search names, expressions and labels",
+        "aria-label": "Search rules",
+        oninput: (event: Event) => this.filter((event.target as HTMLInputElement).value, this.state),
+      }),
+      ...[null, ...STATES].map(toggle),
+      button("Expand all", () => this.expand(groups, true), { class: "link" }),
+      button("Collapse all", () => this.expand(groups, false), { class: "link" }),
+    );
+  }
+
+  private draw({ groups: all, isUnheard }: Listed): Child[] {
+    const groups = filterGroups(all, this.search, this.state);
     const rules = groups.flatMap((group) => group.rules);
     const alerts = rules.flatMap((rule) => rule.alerts ?? []);
-    const focused = document.activeElement?.id;
-    alerts.sort((a, b) => a.state.localeCompare(b.state) || Date.parse(b.activeAt) - Date.parse(a.activeAt));
-    put(
-      this.list,
+    const isExpanded = (group: Group) => this.expanded.get(idOf(group)) ?? rules.length <= EXPANDED_RULES_MAX;
+    return [
+      this.controls(all),
+      isUnheard &&
+        h("p", { class: "warn" }, "No Alertmanager is set, so nobody is notified of alerts. See the setting alertmanagers."),
       h("h2", {}, "Alerts"),
-      ...this.groups.filter(({ lastError }) => lastError).map((group) => trouble(group, `${group.file} / ${group.name}`)),
+      h("div", {}, ...all.filter(({ lastError }) => lastError).map((group) => trouble(group, `${group.file} / ${group.name}`))),
       alerts.length === 0
-        ? h("p", { class: "quiet" }, groups === this.groups ? "No active alerts." : "No active alerts match.")
-        : table(["State", "Alert", "Active for", "Value"], alerts.map(alertRow)),
+        ? h("p", { class: "quiet" }, groups === all ? "No active alerts." : "No active alerts match.")
+        : alertTable(alerts),
       h("h2", {}, "Rules"),
       groups.length === 0 && h("p", { class: "quiet" }, "No rules match."),
-      ...groups.map((group) => this.group(group, this.expanded.get(idOf(group)) ?? rules.length <= EXPANDED_RULES_MAX)),
-    );
-    if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
+      h("div", { class: "groups" }, ...groups.map((group) => this.group(group, isExpanded(group)))),
+    ];
   }
 
   private group(group: Group, isExpanded: boolean): HTMLElement {
@@ -138,31 +152,37 @@ export class RulesView {
       return found > 0 && h("span", { class: MOODS[state] }, `${count(found)} ${state}`);
     });
     const toggle = button(`${file} / ${name}`, () => this.expand([group], !isExpanded), {
-      id: idOf(group),
       "aria-expanded": String(isExpanded),
     });
     return h(
       "section",
-      { class: "group" },
+      { class: "group", "data-key": idOf(group) },
       h("div", { class: "above" }, h("h3", {}, toggle), ...counts, h("span", { class: "quiet" }, told)),
       lastError && trouble(group, "This group"),
       isExpanded &&
         table(
           ["State", "Rule", "Expression"],
-          rules.map((rule) => this.rule(rule.lastError === lastError ? { ...rule, lastError: undefined } : rule)),
+          rules.map((rule) =>
+            this.rule(rule.lastError === lastError ? { ...rule, lastError: undefined } : rule, queryTime(group)),
+          ),
         ),
     );
   }
 
-  private rule({ name, query, health, lastError, lastSeriesFetched, state, duration: held }: Rule): HTMLElement {
+  private rule({ name, query, health, lastError, lastSeriesFetched, state, duration: held }: Rule, at?: number): HTMLElement {
     const word = health === "ok" ? (state ?? "recording") : health === "unknown" ? "not evaluated yet" : "failing";
     const open = (event: MouseEvent) => {
+      if (event.ctrlKey || event.metaKey || event.shiftKey) return; // for another tab or window
       event.preventDefault();
-      this.ask(query);
+      this.ask(query, at);
     };
+    const link = writeLink({
+      questions: [{ expression: query, tab: "table", stacked: false }],
+      span: { range: RANGE_FIRST, end: at ?? null, step: null },
+    });
     return h(
       "tr",
-      {},
+      { "data-key": `${name} ${query}` },
       h("td", { class: `${MOODS[word] ?? ""} word` }, word),
       h(
         "td",
@@ -172,15 +192,7 @@ export class RulesView {
         lastError !== undefined && h("div", { class: "bad" }, lastError),
         lastSeriesFetched === 0 && h("div", { class: "warn" }, "No matching series"),
       ),
-      h(
-        "td",
-        {},
-        h(
-          "a",
-          { href: `graph${withTenant(`g0.expr=${encodeURIComponent(query)}&g0.tab=1`)}`, onclick: open },
-          h("code", {}, query),
-        ),
-      ),
+      h("td", {}, h("a", { href: `graph${withTenant(link)}`, onclick: open }, h("code", {}, query))),
     );
   }
 }
@@ -188,33 +200,4 @@ export class RulesView {
 function trouble({ health, lastError }: Group, subject: string): HTMLElement {
   const isLate = health === "late";
   return h("p", { class: isLate ? "warn" : "bad" }, h("b", {}, `${subject} ${isLate ? "is late" : "fails"}: `), lastError);
-}
-
-function alertRow({ labels, annotations, state, activeAt, value }: Alert): HTMLElement {
-  const { alertname, ...others } = labels;
-  const { summary, ...details } = annotations;
-  return h(
-    "tr",
-    {},
-    h("td", { class: MOODS[state] ?? null }, state),
-    h(
-      "td",
-      {},
-      h("b", {}, alertname),
-      " ",
-      Object.keys(others).length > 0 && seriesElement(others),
-      summary !== undefined && h("div", {}, summary),
-      ...Object.values(details).map((text) => h("div", { class: "quiet" }, text)),
-    ),
-    h("td", { "data-label": "Active for", title: time(Date.parse(activeAt) / 1000) }, ago(activeAt)),
-    h("td", { "data-label": "Value", title: value }, short(toNumber(value))),
-  );
-}
-
-function table(head: string[], rows: HTMLElement[]): HTMLElement {
-  return h(
-    "div",
-    { class: "rows" },
-    h("table", {}, h("thead", {}, h("tr", {}, ...head.map((name) => h("th", {}, name)))), h("tbody", {}, ...rows)),
-  );
 }

@@ -1,7 +1,7 @@
 // The overview, senders, running queries and tenants, in a real browser.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MARKUP, node, page } from "../browser.mjs";
+import { answer, MARKUP, node, page } from "../browser.mjs";
 
 test("a refused sender is in the overview and among the senders, as text", async () => {
   const body = `early{a="${MARKUP}"} 1 ${Date.now() + 3_600_000}\n`;
@@ -60,4 +60,14 @@ test("a running query is shown as text, and can be canceled", async () => {
   assert.match(await (await running).text(), /canceled by an administrator/);
   await page.locator("tr", { hasText: query }).getByText("1 failed").waitFor();
   assert.equal(await page.locator("main img").count(), 0);
+});
+
+test("just after a start, the overview has no figures and no zeros; it says how to ask for help", async () => {
+  const graph = (title, unit, values) => ({ title, unit, stepSeconds: 10, lines: { node1: values } });
+  const graphs = [graph("Series", "count", []), graph("Mean time", "seconds", [0.5, 0]), graph("Refused", "count", [0])];
+  await answer("cluster/overview", () => ({ problems: [], graphs, disks: {}, facts: {}, events: [], silentNodes: [] }));
+  await page.goto(`${node}/#overview`);
+  await page.getByText("raft-tsdb report").waitFor();
+  assert.deepEqual(await page.locator(".trend b").allTextContents(), ["none", "none", "0"]);
+  assert.equal(await page.locator(".trend").first().locator(".quiet").textContent(), "Nothing measured yet");
 });

@@ -31,6 +31,12 @@ test("the summary of a scaled-out cluster does not depend on this node's own sha
   }
 });
 
+test("a node that has not read its log yet is not taken for a new cluster", () => {
+  const state = (ready) => ({ status: { ready, series: 0, blocks: 0 }, placement: null });
+  assert.equal(page.isBlank(state(true)), true);
+  assert.equal(page.isBlank(state(false)), false);
+});
+
 test("an address keeps its queries when the tenant changes", () => {
   assert.equal(page.withTenant("?g0.expr=up&tenant=blog", "shop"), "?g0.expr=up&tenant=shop");
   assert.equal(page.withTenant("?tenant=blog", ""), "");
