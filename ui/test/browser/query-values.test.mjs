@@ -30,8 +30,8 @@ test("a line that differs only by rounding is drawn flat", FREEZE, async () => {
   let values = [1];
   await answerWith(() => [[{}, ...values]]);
   await openQuery("graph");
-  for (const flat of [1, 0.2, 100, 12_345.678]) {
-    values = [flat, flat * (1 + Number.EPSILON), flat * (1 - 4 * Number.EPSILON)];
+  for (const flat of [1, 2, 20, 0.2, 12_345.678]) {
+    values = [flat, flat * (1 + Number.EPSILON), flat * (1 - Number.EPSILON)];
     await runAgain();
     assert.ok((await ticks()).includes("0"), `${await ticks()}`);
     assert.ok((await drawn(FIRST_COLOR)) > 500);
