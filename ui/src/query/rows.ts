@@ -1,4 +1,7 @@
-/** The rows of a result, which stay where they are while somebody is busy with them. */
+/**
+ * The rows of a result, which stay where they are while somebody is busy with them. Only the first are on the page, so `refresh`
+ * of lib/steady.ts would take a row that is sorted further down for one that is gone.
+ */
 import { h, update } from "../lib/dom";
 
 const AT_ONCE = 100; // ten thousand would stop the page
@@ -63,9 +66,7 @@ export class RowList<T extends { key: string }> {
   }
 
   draw(): void {
-    const focused = this.element.querySelector<HTMLElement>(":focus");
     update(this.element, ...this.rows(0));
-    focused?.focus({ preventScroll: true }); // a row that is moved loses it
     this.watch();
   }
 
@@ -84,7 +85,7 @@ export class RowList<T extends { key: string }> {
     return this.listed.slice(from, this.limit).map((item) => {
       const row = this.make(item, this.gone.has(item));
       row.dataset.key = item.key;
-      row.classList.toggle("gone", this.gone.has(item));
+      row.toggleAttribute("data-gone", this.gone.has(item));
       return row;
     });
   }

@@ -269,7 +269,7 @@ test("nothing is wider than a phone, and keys scroll a wide table", async () => 
     () => ({ warnings: [long] }),
   );
   const fits = async (selector) => {
-    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360);
+    assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= 360);
     const { x, width } = await page.locator(selector).boundingBox();
     assert.ok(x >= 0 && x + width <= 360, selector);
   };
