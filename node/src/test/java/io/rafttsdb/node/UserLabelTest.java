@@ -60,6 +60,7 @@ final class UserLabelTest {
           Map.entry("/api/v1/labels", "/api/v1/labels"),
           Map.entry("/api/v1/label/{name}/values", "/api/v1/label/owner/values"),
           Map.entry("/api/v1/metadata", "/api/v1/metadata"),
+          Map.entry("/api/v1/status/cardinality", "/api/v1/status/cardinality?metric=load"),
           Map.entry(
               "/api/v1/search/metric_names", "/api/v1/search/metric_names?include_metadata=true"),
           Map.entry("/api/v1/search/label_names", "/api/v1/search/label_names"),

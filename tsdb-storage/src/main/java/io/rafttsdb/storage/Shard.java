@@ -47,6 +47,7 @@ import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.manifest.SparedBlocks;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.LabelTally;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata;
@@ -867,6 +868,11 @@ public final class Shard implements ShardReader, Closeable {
   @Override
   public LabelCounts labelCounts() {
     return state.published().labelCounts();
+  }
+
+  @Override
+  public LabelTally countLabels(List<Matcher> matchers, BudgetScope budget) {
+    return state.published().countLabels(matchers, budget);
   }
 
   @Override

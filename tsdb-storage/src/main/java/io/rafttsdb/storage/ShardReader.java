@@ -23,6 +23,7 @@ import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.LabelTally;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata;
@@ -127,6 +128,12 @@ public interface ShardReader {
   boolean hasImmutableHead();
 
   LabelCounts labelCounts();
+
+  /**
+   * Counts the labels of the matching series that have a sample in the Head which is not deleted.
+   * It takes time in proportion to those series. The result stays charged.
+   */
+  LabelTally countLabels(List<Matcher> matchers, BudgetScope budget);
 
   AdmissionState admission();
 

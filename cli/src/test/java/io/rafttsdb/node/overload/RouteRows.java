@@ -70,6 +70,7 @@ final class RouteRows {
         limits ->
             parameter(
                 "query", QueryRows.sum(QueryRows.selectorCount(limits), QueryRows::selector)));
+    withParameters("GET /api/v1/status/cardinality", "all values", _ -> "metric=m&limit=10000");
   }
 
   private static String manySelectors(Limits limits) {

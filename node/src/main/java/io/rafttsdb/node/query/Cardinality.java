@@ -3,13 +3,10 @@ package io.rafttsdb.node.query;
 import io.rafttsdb.storage.api.HeadStats.LabelCounts;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Labels.Bytewise;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -29,55 +26,21 @@ final class Cardinality {
     }
   }
 
-  /** Larger ones first, equal ones by name. */
-  private static final Comparator<Count> LARGEST_FIRST =
-      Comparator.comparingLong(Count::value).reversed().thenComparing(Count::name, Bytewise.ORDER);
-
-  private static final class Largest {
-    private final int limit;
-    private final BudgetScope budget;
-    private final PriorityQueue<Count> smallestFirst =
-        new PriorityQueue<>(LARGEST_FIRST.reversed());
-
-    Largest(int limit, BudgetScope budget) {
-      this.budget = budget;
-      this.limit = limit;
-    }
-
-    /** Whether a count can enter the top N; avoids building a name for the many that can't. */
-    boolean mayTake(long value) {
-      Count smallest = smallestFirst.peek();
-      return smallestFirst.size() < limit || smallest == null || value >= smallest.value;
-    }
-
-    void add(Count count) {
-      budget.charge(count.memoryBytes());
-      smallestFirst.add(count);
-      if (smallestFirst.size() > limit) {
-        budget.release(smallestFirst.remove().memoryBytes());
-      }
-    }
-
-    List<Count> sorted() {
-      return smallestFirst.stream().sorted(LARGEST_FIRST).toList();
-    }
-  }
-
   private final List<LabelCounts> shards;
   private final BudgetScope budget;
-  private final Largest metrics;
-  private final Largest values;
-  private final Largest bytes;
-  private final Largest pairs;
+  private final LargestCounts metrics;
+  private final LargestCounts values;
+  private final LargestCounts bytes;
+  private final LargestCounts pairs;
   private long pairCount;
 
   private Cardinality(List<LabelCounts> shards, int limit, BudgetScope budget) {
     this.shards = shards;
     this.budget = budget;
-    this.metrics = new Largest(limit, budget);
-    this.values = new Largest(limit, budget);
-    this.bytes = new Largest(limit, budget);
-    this.pairs = new Largest(limit, budget);
+    this.metrics = new LargestCounts(limit, budget);
+    this.values = new LargestCounts(limit, budget);
+    this.bytes = new LargestCounts(limit, budget);
+    this.pairs = new LargestCounts(limit, budget);
   }
 
   /** Computes the top {@code limit} entries of each statistic. */

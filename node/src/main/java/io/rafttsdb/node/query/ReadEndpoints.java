@@ -130,6 +130,8 @@ public final class ReadEndpoints implements MetricSource {
         _ -> new ListBlocks(),
         CountTenants.NAME,
         in -> new CountTenants(in.count()),
+        CountLabels.NAME,
+        CountLabels::readRequest,
         SummarizeHead.NAME,
         SummarizeHead::readRequest,
         AggregateSeries.NAME,

@@ -19,25 +19,49 @@ import java.util.Optional;
 
 /**
  * {@code status/tsdb}: size and cardinality of the shards' Heads; {@code status/tsdb/blocks}: their
- * blocks.
+ * blocks; {@code status/cardinality}: the labels of one metric in the Heads.
  */
 record TsdbStatusEndpoint(Reads reads) {
 
   private static final int LIMIT_DEFAULT = 10;
+  private static final int VALUES_LIMIT_DEFAULT = 8;
 
   /** Higher limits are reduced to this. */
   private static final int LIMIT_MAX = 10_000;
 
   /**
    * A stale read, since the local state is of interest even on a partitioned node. The counts cover
-   * all series, so users restricted to a label may not call this endpoint.
+   * all series, so users restricted to a label may not call the routes that use it.
    */
   private static final Demand LOCAL_STATE = new Demand(Consistency.STALE, null, "", null);
 
   void register(Router.Builder router) {
     router
         .get("/api/v1/status/tsdb", Access.READ, PrometheusApi.handler(this::answer))
-        .get("/api/v1/status/tsdb/blocks", Access.READ, PrometheusApi.handler(this::blocks));
+        .get("/api/v1/status/tsdb/blocks", Access.READ, PrometheusApi.handler(this::blocks))
+        .get("/api/v1/status/cardinality", Access.READ_OWN, PrometheusApi.handler(this::ofMetric));
+  }
+
+  private HttpReply ofMetric(HttpRequest request) throws ApiError, InterruptedException {
+    ReadParameters parameters = new ReadParameters(request);
+    String metric = parameters.text("metric");
+    if (metric.isEmpty()) {
+      throw ApiError.badParameter("metric", "expected the name of a metric");
+    }
+    int limit = limit(parameters, VALUES_LIMIT_DEFAULT);
+    return reads.answer(
+        Reads.Kind.LOOKUP,
+        request,
+        parameters.demand(),
+        _ ->
+            read -> {
+              ShardedStorage storage = read.storage();
+              MetricCardinality counts =
+                  read.lookUp(budget -> MetricCardinality.of(metric, storage, limit, budget));
+              return read.mark(
+                  PrometheusApi.success(counts::write, storage.warnings(), List.of()),
+                  storage.indexes());
+            });
   }
 
   private HttpReply blocks(HttpRequest request) throws ApiError, InterruptedException {
@@ -72,7 +96,7 @@ record TsdbStatusEndpoint(Reads reads) {
   }
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {
-    int limit = limit(new ReadParameters(request));
+    int limit = limit(new ReadParameters(request), LIMIT_DEFAULT);
     return reads.answer(Reads.Kind.QUERY, request, LOCAL_STATE, _ -> read -> answer(read, limit));
   }
 
@@ -105,9 +129,9 @@ record TsdbStatusEndpoint(Reads reads) {
     }
   }
 
-  private static int limit(ReadParameters parameters) throws ApiError {
+  private static int limit(ReadParameters parameters, int absent) throws ApiError {
     String words = "limit must be a positive number";
-    long limit = parameters.number("limit", LIMIT_DEFAULT, _ -> ApiError.badData(words));
+    long limit = parameters.number("limit", absent, _ -> ApiError.badData(words));
     if (limit <= 0) {
       throw ApiError.badData(words);
     }

@@ -19,7 +19,7 @@ record ReadFrom<T>(long fromMs, ShardOperation<T> operation)
       long fromMs = in.number();
       ShardOperation.Decoder decoder = operations.get(in.text());
       if (decoder == null) {
-        throw new IOException("unknown operation");
+        throw new IOException(ShardReadServer.UNKNOWN_OPERATION);
       }
       return new ReadFrom<>(fromMs, decoder.read(in));
     };

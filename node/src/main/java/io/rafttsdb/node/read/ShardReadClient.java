@@ -130,6 +130,10 @@ final class ShardReadClient implements MetricSource {
 
   private static ReplicaMiss missOf(Exception failure) {
     return switch (failure) {
+      case ReplicaMiss miss
+          when String.valueOf(miss.getMessage()).endsWith(ShardReadServer.UNKNOWN_OPERATION) ->
+          new ReplicaMiss(
+              miss.kind(), "it runs an earlier release, and must be upgraded for this request");
       case ReplicaMiss miss -> miss;
       case ConnectException _ -> new ReplicaMiss(ReplicaMiss.Kind.FAILED, "connecting failed");
       case PeerTransport.WrongNode _, IllegalArgumentException _ ->

@@ -46,6 +46,9 @@ public final class ShardReadServer {
   /** On the answer to a stale read: the warning for the user, if it may be out of date. */
   static final String AGE_HEADER = "X-Raft-Tsdb-Age-Warning";
 
+  /** Askers recognize an earlier release by these words, so they must not change. */
+  static final String UNKNOWN_OPERATION = "unknown operation";
+
   private static final Logger log = LoggerFactory.getLogger(ShardReadServer.class);
 
   private static final Duration HEARTBEAT_INTERVAL = ShardReadClient.SILENCE_MAX.dividedBy(4);
@@ -350,7 +353,7 @@ public final class ShardReadServer {
     Mark since = in.flag() ? localMark(shard, in.bits(), in.number()) : null;
     ShardOperation.Decoder decoder = decoders.get(in.text());
     if (decoder == null) {
-      throw new IOException("unknown operation");
+      throw new IOException(UNKNOWN_OPERATION);
     }
     ShardOperation<?> operation = decoder.read(in);
     in.end();

@@ -7,6 +7,7 @@ import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.LabelTally;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SelectedExemplars;
@@ -55,6 +56,10 @@ public final class ShardView {
 
   List<String> labelValues(String name, List<Selection> selections, BudgetScope budget) {
     return shard.labelValues(name, visible(selections), budget);
+  }
+
+  public LabelTally countLabels(List<Matcher> matchers, BudgetScope budget) {
+    return shard.countLabels(visibleBy(matchers), budget);
   }
 
   SelectedExemplars exemplars(

@@ -17,7 +17,10 @@ import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.LabelTally;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Selection;
@@ -26,6 +29,7 @@ import io.rafttsdb.storage.model.Ulid;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -63,6 +67,18 @@ final class ReleasedQueryMessagesTest {
         List.of(new TenantReport.Tenant("a", 3, 0, metrics, TenantReport.Requests.NONE));
     assertThat(sent("tenants", count).number()).isEqualTo(200);
     assertThat(answered("tenants", count, tenants)).isEqualTo(tenants);
+  }
+
+  @Test
+  void theLabelsOfAMetric() throws IOException {
+    CountLabels count = new CountLabels(List.of(new Matcher(Matcher.Type.EQUAL, "__name__", "m")));
+    LabelTally tally = new LabelTally(BudgetScope.unlimited());
+    tally.add(Labels.of("id", "é").canonical(), 3);
+    assertThat(CountLabels.readRequest(sent("cardinality", count))).isEqualTo(count);
+    List<String> read = new ArrayList<>();
+    answered("cardinality", count, tally)
+        .forEach((label, series) -> read.add(Labels.ofCanonical(label).get("id") + series));
+    assertThat(read).containsExactly("é3");
   }
 
   /** The rate of a gauge adds an annotation to the answer. */

@@ -286,6 +286,9 @@ final class ReadsAcrossShardsTest {
             assertThat(ok(REMOTE, path).body()).isEqualTo(ok(LOCAL, path).body());
           }
           for (String user : List.of(admin, tenant)) {
+            String counts = "/api/v1/status/cardinality?metric=m";
+            assertThat(ok(REMOTE, counts, "Authorization", "Bearer " + user).body())
+                .isEqualTo(ok(LOCAL, counts, "Authorization", "Bearer " + user).body());
             assertThat(remoteRead(REMOTE, user, 1, "m", "none", "h"))
                 .isEqualTo(remoteRead(LOCAL, user, 1, "m", "none", "h"));
           }

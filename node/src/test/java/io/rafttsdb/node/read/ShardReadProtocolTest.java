@@ -110,6 +110,17 @@ final class ShardReadProtocolTest {
     return new ShardSet(new ShardSet.FixedHome(new Shard()), List.of(source));
   }
 
+  /** No release knows one {@link ReadFrom} inside another, so it stands for a newer operation. */
+  @Test
+  void anUnknownOperationIsRefusedWithTheAdviceToUpgrade() throws Exception {
+    PeerAddress node = serve(new ServedShard(1, 1).server::register);
+    var newer = new ReadFrom<>(Long.MIN_VALUE, new ReadFrom<>(Long.MIN_VALUE, SELECT));
+
+    assertThatThrownBy(() -> ask(node, new Question<>(newer, null, null, RequestBudget.UNLIMITED)))
+        .isInstanceOf(ReplicaMiss.class)
+        .hasMessageContaining("earlier release, and must be upgraded");
+  }
+
   @Test
   void aStreamThatIsCutBetweenFramesIsAnError() throws Exception {
     var whole = new ReadFrom<>(Long.MIN_VALUE, SELECT);

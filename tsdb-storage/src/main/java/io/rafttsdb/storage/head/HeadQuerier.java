@@ -20,6 +20,7 @@ import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
+import io.rafttsdb.storage.model.LabelTally;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata;
@@ -100,6 +101,10 @@ public final class HeadQuerier {
 
   public LabelCounts labelCounts() {
     return head.contents.index.counts(head.published().nextRef());
+  }
+
+  public LabelTally countLabels(List<Matcher> matchers, BudgetScope budget) {
+    return LabelCensus.of(head, matchers, budget);
   }
 
   public AdmissionState admission() {

@@ -358,6 +358,24 @@ final class Isolation {
               state.rangeMs());
     }
 
+    /**
+     * Returns a series' labels, or null unless it has a sample that is neither cut off nor deleted.
+     * No two such series have the same labels, whichever immutable heads this node still holds.
+     */
+    byte @Nullable [][] labelsIfInHead(int i, HeadState state, ChunkLease lease) {
+      MemSeries each = series[i];
+      if (each == null) {
+        return null;
+      }
+      OutOfOrder others = outOfOrder[i];
+      Selection uncut = new Selection(List.of(), state.cutUpToMs(), Long.MAX_VALUE);
+      boolean hasSample =
+          !inOrder(i, hidden(i, state), uncut, state, lease).isEmpty()
+              || (others != null
+                  && others.reaches(Long.MIN_VALUE, Long.MAX_VALUE, state.rangeMs()));
+      return hasSample ? each.labelBytes() : null;
+    }
+
     /** The in-order samples that are deleted or replaced. */
     private Intervals hidden(int i, HeadState state) {
       OutOfOrder others = outOfOrder[i];
