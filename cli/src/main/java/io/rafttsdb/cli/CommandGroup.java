@@ -21,7 +21,7 @@ record CommandGroup(String heading, List<String> commands) {
               "ha",
               "verify",
               "report"),
-          of("Configure", "settings", "rules", "apply", "user", "certificates"),
+          of("Configure", "settings", "relabel", "rules", "apply", "user", "certificates"),
           of(
               "Change nodes and shards",
               "add-node",

@@ -14,6 +14,7 @@ import io.rafttsdb.cli.cluster.MembersCommand;
 import io.rafttsdb.cli.cluster.MoveLeaderCommand;
 import io.rafttsdb.cli.cluster.PlacementCommand;
 import io.rafttsdb.cli.cluster.RecoverShardCommand;
+import io.rafttsdb.cli.cluster.RelabelCommand;
 import io.rafttsdb.cli.cluster.RemoveNodeCommand;
 import io.rafttsdb.cli.cluster.ReplaceNodeCommand;
 import io.rafttsdb.cli.cluster.ScaleOutCommand;
@@ -91,6 +92,7 @@ import picocli.CommandLine.Spec;
       ScaleOutCommand.class,
       PlacementCommand.class,
       SettingsCommand.class,
+      RelabelCommand.class,
       HaCommand.class,
       RulesCommand.class,
       ApplyCommand.class,

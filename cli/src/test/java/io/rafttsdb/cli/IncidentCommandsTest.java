@@ -9,13 +9,22 @@ import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.settings.DistinctSources;
+import io.rafttsdb.node.settings.RelabelingEndpoint;
+import io.rafttsdb.node.settings.RelabelingReport;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.node.usage.SenderReport;
 import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterAll;
@@ -205,6 +214,57 @@ final class IncidentCommandsTest {
                 .noneMatch(frame -> frame.getClassName().contains("promql.eval")));
     assertThat(cluster.nodes.get(0, "/api/v1/query_trace?query=sum(steady)").body())
         .contains("\"shard\":0", "\"shard\":1");
+  }
+
+  private static String dropOf(String metric) {
+    return "{source_labels: [__name__], regex: " + metric + ", action: drop}";
+  }
+
+  @Test
+  @Order(1)
+  void oneRelabelingRuleIsAddedAndRemovedBesideTheOthers() throws Exception {
+    String own = "# Ours.\n- {regex: a, action: labeldrop}\n- {regex: a, action: labeldrop}\n";
+    cluster.ran("settings", "receive_relabel_configs=" + own);
+    String rule = dropOf("unwanted");
+
+    assertThat(cluster.ran("relabel", "add", "- " + rule)).contains("Added rule 3 of 3: " + rule);
+    assertThat(cluster.ran("relabel", "add", rule)).contains("Nothing changed", "rule 3 of 3");
+    assertThat(cluster.ran("relabel", "list")).hasLineCount(3).contains("3  " + rule);
+    cluster.write("unwanted", 1);
+    assertThat(cluster.values("unwanted")).isEmpty();
+    assertThat(cluster.failed("relabel", "add", "{action: dorp}")).contains("unknown action dorp");
+    assertThat(cluster.failed("relabel", "remove", dropOf("other"))).contains("no such rule");
+    assertThat(cluster.failed("relabel", "remove", "4")).contains("has no rule 4");
+    assertThat(cluster.failed("relabel", "remove", "{regex: a, action: labeldrop}"))
+        .contains("[1, 2] are equal");
+    String moved = RelabelingEndpoint.PATH + "?number=2&rule=" + ClusterClient.escaped(rule);
+    assertThat(cluster.nodes.delete(1, moved).body()).contains("no longer rule 2");
+
+    assertThat(cluster.ran("relabel", "remove", rule)).contains("Removed rule 3 of 3: " + rule);
+    assertThat(cluster.ran("settings")).contains(own).doesNotContain("unwanted");
+    cluster.ran("relabel", "remove", "2");
+    cluster.ran("relabel", "remove", "1");
+    assertThat(cluster.ran("relabel", "list")).contains("no relabeling rules");
+  }
+
+  @Test
+  @Order(1)
+  void rulesThatAreAddedAtOnceOnAllNodesAreAllKept() throws Exception {
+    cluster.ran("settings", "receive_relabel_configs=");
+    List<String> rules = IntStream.range(0, 9).mapToObj(i -> dropOf("m" + i)).toList();
+    List<Callable<String>> additions = new ArrayList<>();
+    for (String rule : rules) {
+      int node = additions.size() % 3;
+      String path = RelabelingEndpoint.PATH + "?rule=" + ClusterClient.escaped(rule);
+      additions.add(() -> cluster.nodes.post(node, path, new byte[0]).body());
+    }
+    try (ExecutorService operators = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<String> answer : operators.invokeAll(additions)) {
+        assertThat(JsonRecords.read(answer.get(), RelabelingReport.Edit.class).changed()).isTrue();
+      }
+    }
+
+    assertThat(cluster.ran("relabel", "list")).hasLineCount(rules.size()).contains(rules);
   }
 
   @Test

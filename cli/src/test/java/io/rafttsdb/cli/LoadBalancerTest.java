@@ -98,6 +98,9 @@ final class LoadBalancerTest {
     assertThat(run("export fresh")).contains("21.5");
     run("bench --series 5 --duration 1s");
     assertThat(run("settings retention_time=30d")).contains("30d");
+    run("relabel add", "{regex: noise, action: labeldrop}");
+    assertThat(run("relabel list")).contains("noise");
+    run("relabel remove 1");
     assertThat(run("tenants")).contains("has no tenants");
     assertThat(run("senders")).contains("127.0.0.1");
     assertThat(run("queries")).contains("old[3d]");

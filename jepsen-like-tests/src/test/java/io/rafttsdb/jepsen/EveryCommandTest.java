@@ -118,6 +118,9 @@ class EveryCommandTest {
     assertThat(launcher.run(0, "export", "--url", url, "--format", "csv", "room_celsius"))
         .contains("room_celsius,b,", ",21.5\n", "room_celsius,c,", ",17.25\n");
     assertThat(launcher.run(0, "settings", "--url", url, "retention_time=30d")).contains("30d");
+    launcher.run(0, "relabel", "add", "--url", url, "- {regex: noise, action: labeldrop}");
+    assertThat(launcher.run(0, "relabel", "list", "--url", url)).contains("noise");
+    launcher.run(0, "relabel", "remove", "--url", url, "1");
     Path rules =
         Files.writeString(
             workshop.directory().resolve("rooms.yml"),

@@ -117,6 +117,9 @@ class MixedVersionsTest {
     assertVersions(cluster, release, runsRelease);
 
     readAcrossNodes(cluster, newcomer);
+    if (!runsRelease.test(NEWCOMER)) {
+      assertRefusesWhatTheOthersLack(newcomer);
+    }
     backUpAndImport(cluster, newcomer);
     assertThat(newcomer.shards()).as("others did the work").containsExactly(0);
     NodeProcess emptied = cluster.node(3);
@@ -194,6 +197,18 @@ class MixedVersionsTest {
         .hasSize(SERIES);
     assertThat(parseString(get(asker, "/api/v1/status/tsdb")).getInt("data.headStats.numSeries"))
         .isEqualTo(SERIES);
+  }
+
+  private static void assertRefusesWhatTheOthersLack(NodeProcess upgraded) {
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(() -> {
+          assertThat(upgraded.request("GET", "/api/v1/status/cardinality?metric=" + METRIC).body())
+              .contains("earlier release, and must be upgraded");
+          assertThat(
+                  upgraded.request("POST", "/api/v1/cluster/relabeling?rule=action:+keep").body())
+              .contains("the leader runs an earlier release");
+        });
   }
 
   /** The import shows what the backup has, and leaves a block to be moved and split. */

@@ -13,6 +13,7 @@ import io.rafttsdb.node.query.SeriesSearch;
 import io.rafttsdb.node.retention.RetentionLoop;
 import io.rafttsdb.node.settings.DeletionForecast;
 import io.rafttsdb.node.settings.FileDifference;
+import io.rafttsdb.node.settings.RelabelingEndpoint;
 import io.rafttsdb.node.settings.SettingsEdits;
 import io.rafttsdb.node.settings.SettingsEndpoint;
 import io.rafttsdb.node.shard.ClusterStore;
@@ -50,6 +51,7 @@ final class SettingsAssembly {
     SettingsEndpoint settings =
         new SettingsEndpoint(table, leaders, store, config.settings(), forecast, head, agreedClock);
     settings.register(router);
+    new RelabelingEndpoint(table, leaders, settings).register(router);
 
     this.edits =
         new SettingsEdits(

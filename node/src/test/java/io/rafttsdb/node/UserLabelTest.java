@@ -176,6 +176,7 @@ final class UserLabelTest {
           "/api/v1/cluster/members/{name}/status",
           "/api/v1/cluster/members/{name}/verify/{step}",
           "/api/v1/cluster/read",
+          "/api/v1/cluster/relabeling",
           "/api/v1/cluster/restore",
           "/api/v1/cluster/scale-out",
           "/api/v1/cluster/recover-shard",

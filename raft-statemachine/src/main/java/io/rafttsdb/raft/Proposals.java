@@ -9,6 +9,7 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Seal;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.backup.BackupBlock;
@@ -16,6 +17,7 @@ import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -67,7 +69,16 @@ public final class Proposals {
    * Changes settings, one change at a time; throws IllegalArgumentException for an invalid value.
    */
   public CompletableFuture<CommandResult> configure(SettingsChange change) {
-    return ifLeading(() -> settings.change(change));
+    return configure(change, _ -> true);
+  }
+
+  /**
+   * The same if the settings are as expected, which no other change can alter before this one is
+   * applied. Otherwise it fails with {@link ReplicaFailure.Overloaded}.
+   */
+  public CompletableFuture<CommandResult> configure(
+      SettingsChange change, Predicate<Settings> isExpected) {
+    return ifLeading(() -> settings.change(change, isExpected));
   }
 
   /** Changes nothing, so it also works while replicas differ, when backups are needed most. */

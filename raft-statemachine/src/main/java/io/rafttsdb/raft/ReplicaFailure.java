@@ -61,7 +61,10 @@ public abstract sealed class ReplicaFailure extends Exception {
     }
   }
 
-  /** Too many bytes are already queued. Nothing was stored; try again later. */
+  /**
+   * Too many bytes are already queued, or another change came first. Nothing was stored; try again
+   * later.
+   */
   public static final class Overloaded extends ReplicaFailure {
     Overloaded(String reason) {
       super(reason, null);

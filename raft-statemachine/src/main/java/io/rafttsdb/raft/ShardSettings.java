@@ -3,6 +3,7 @@ package io.rafttsdb.raft;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
+import io.rafttsdb.raft.ReplicaFailure.Overloaded;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.storage.Shard;
@@ -11,6 +12,7 @@ import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,7 +75,7 @@ final class ShardSettings {
   private void recordShards(Settings present) {
     SettingsChange missing = missingShards(present);
     if (!missing.equals(SettingsChange.NONE) && raft.leads()) {
-      var _ = change(missing);
+      var _ = change(missing, _ -> true);
     }
   }
 
@@ -101,26 +103,33 @@ final class ShardSettings {
 
   /**
    * Proposes a change, from any thread. Each change builds on the previous settings, so a
-   * concurrent one fails with {@link Unavailable}.
+   * concurrent one fails with {@link Overloaded}, as does one that expects other settings.
    */
-  CompletableFuture<CommandResult> change(SettingsChange change) {
+  CompletableFuture<CommandResult> change(SettingsChange change, Predicate<Settings> isExpected) {
     if (!changing.compareAndSet(false, true)) {
-      return unavailable("another settings change is in progress");
+      return overtaken();
     }
     try {
-      return proposeChange(change).whenComplete((done, problem) -> changing.set(false));
+      return proposeChange(change, isExpected).whenComplete((done, problem) -> changing.set(false));
     } catch (RuntimeException | Error e) {
       changing.set(false);
       throw e;
     }
   }
 
-  private CompletableFuture<CommandResult> proposeChange(SettingsChange change) {
+  private CompletableFuture<CommandResult> proposeChange(
+      SettingsChange change, Predicate<Settings> isExpected) {
     Settings present = storage.settings();
     if (present == null) {
       return unavailable("the cluster's settings are not initialized yet");
     }
-    return raft.propose(new LogCommand.Configure(change.over(present)));
+    return isExpected.test(present)
+        ? raft.propose(new LogCommand.Configure(change.over(present)))
+        : overtaken();
+  }
+
+  private static CompletableFuture<CommandResult> overtaken() {
+    return CompletableFuture.failedFuture(new Overloaded("another settings change came first"));
   }
 
   private static CompletableFuture<CommandResult> unavailable(String reason) {

@@ -110,7 +110,7 @@ public final class DeleteCommand implements Callable<Integer>, ClusterOptions.Ac
         .send()
         .require(HTTP_NO_CONTENT);
     console.say(
-        "Deleted. Senders may write these series again; the setting receive_relabel_configs drops them on arrival.");
+        "Deleted. Senders may write these series again; a rule from `raft-tsdb relabel add` can drop them on arrival.");
     console.say(
         "Memory is free now, except for series that still have samples of the last five hours.");
     if (freesDisk) {

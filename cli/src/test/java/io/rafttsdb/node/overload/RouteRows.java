@@ -119,6 +119,10 @@ final class RouteRows {
         "nested YAML aliases",
         limits -> parameter("receive_relabel_configs", nestedAliases(limits)));
     withParameters(
+        "POST,DELETE /api/v1/cluster/relabeling",
+        "nested YAML aliases",
+        limits -> parameter("rule", nestedAliases(limits)));
+    withParameters(
         "POST /api/v1/cluster/settings",
         "nested YAML aliases for alerts",
         limits -> parameter("alert_relabel_configs", nestedAliases(limits)));
@@ -356,6 +360,7 @@ final class RouteRows {
         "GET /api/v1/cluster/members/{name}/verify/{step}",
         "POST /api/v1/cluster/members/{name}/verify/{step}",
         "GET /api/v1/cluster/scrub",
+        "GET /api/v1/cluster/relabeling",
         "GET /api/v1/cluster/settings",
         "GET /api/v1/cluster/status");
     fixed("has a limited number of series", "GET /metrics");

@@ -46,7 +46,7 @@ final class Checkup {
   private static final Duration HEALING_SHOWN = Duration.ofDays(1);
   private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(14);
   private static final String CUT_SERIES =
-      "Find the metric and the label that have grown. Drop the metric on arrival, and `raft-tsdb delete` it. If the cluster has tenants, name the tenant in both.";
+      "Find the metric and the label that have grown. Drop the metric on arrival with `raft-tsdb relabel add`, and `raft-tsdb delete` it. If the cluster has tenants, name the tenant in both.";
 
   private final String node;
   private final Gauges gauges;

@@ -26,7 +26,8 @@ public enum RefusalReason {
   TENANT_LIMIT(
       "Drop or delete the metric that has grown, which `raft-tsdb tenants NAME` shows, or raise the setting max_series_per_tenant, for this tenant or for all."),
   TOO_MANY_TENANTS("Check the tenant's name at the sender, or raise the setting max_tenants."),
-  HEAD_FULL("Drop the metric that has grown, or give the nodes more heap."),
+  HEAD_FULL(
+      "Drop the metric that has grown with `raft-tsdb relabel add`, or give the nodes more heap."),
   INVALID("Correct what the example names at the sender."),
   /** From a leader of a later release, which has more reasons. */
   UNKNOWN("Upgrade all nodes to see the reason."),

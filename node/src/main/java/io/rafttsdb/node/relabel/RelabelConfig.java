@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -14,6 +15,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions;
+import org.yaml.snakeyaml.DumperOptions.FlowStyle;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -79,12 +81,27 @@ record RelabelConfig(
     }
     Map<Node, Map<String, Node>> known = new HashMap<>();
     return each(
-        root instanceof SequenceNode list ? list.getValue() : null,
-        rule -> {
-          Map<String, @Nullable Object> values = new HashMap<>();
-          fields(rule, known, 0).forEach((name, value) -> values.put(name, value(name, value)));
-          return of(values);
-        });
+        root instanceof SequenceNode list ? list.getValue() : null, rule -> read(rule, known));
+  }
+
+  /** Reads a single rule as it was written, which may be the only item of a list. */
+  static RelabelConfig readOne(String yaml) {
+    Node root = YamlTree.compose(yaml, RequestBudget.UNLIMITED);
+    Node rule =
+        root instanceof SequenceNode list && list.getValue().size() == 1
+            ? list.getValue().getFirst()
+            : root;
+    if (!(rule instanceof MappingNode mapping) || mapping.getValue().isEmpty()) {
+      throw new IllegalArgumentException(
+          "expected one rule, such as {source_labels: [__name__], regex: clicks_total, action: drop}");
+    }
+    return read(rule, new HashMap<>());
+  }
+
+  private static RelabelConfig read(Node rule, Map<Node, Map<String, Node>> known) {
+    Map<String, @Nullable Object> values = new HashMap<>();
+    fields(rule, known, 0).forEach((name, value) -> values.put(name, value(name, value)));
+    return of(values);
   }
 
   /**
@@ -105,10 +122,31 @@ record RelabelConfig(
 
   /** YAML that both readers read as these rules. */
   static String write(List<RelabelConfig> rules) {
+    return dump(rules.stream().map(RelabelConfig::writtenValues).toList(), FlowStyle.AUTO);
+  }
+
+  /** One line of YAML that both readers read as this rule. */
+  String line() {
+    return dump(writtenValues(), FlowStyle.FLOW).strip();
+  }
+
+  private static String dump(Object values, FlowStyle style) {
     DumperOptions options = new DumperOptions();
+    options.setDefaultFlowStyle(style);
     options.setNonPrintableStyle(DumperOptions.NonPrintableStyle.ESCAPE);
     options.setSplitLines(false);
-    return new Yaml(options).dump(rules.stream().map(RelabelConfig::writtenValues).toList());
+    return new Yaml(options).dump(values);
+  }
+
+  /** Whether the rules are equal, whichever defaults each of them spells out. */
+  boolean means(RelabelConfig other) {
+    return normalized().equals(other.normalized());
+  }
+
+  private RelabelConfig normalized() {
+    String word = action.toLowerCase(Locale.ROOT);
+    return new RelabelConfig(
+        word, sources, separator, regex, modulus, target, replacement, Set.of());
   }
 
   private Map<String, Object> writtenValues() {

@@ -37,7 +37,7 @@ public final class RelabelRules {
 
   private static final int ALERT_CHARACTERS = 4 << 10;
 
-  public static final RelabelRules NONE = new RelabelRules("", List.of());
+  public static final RelabelRules NONE = new RelabelRules("", List.of(), List.of());
 
   /** Written in lower case in the configuration. */
   private enum Action {
@@ -70,10 +70,12 @@ public final class RelabelRules {
   }
 
   private final String text;
+  private final List<RelabelConfig> configs;
   private final List<Rule> rules;
 
-  private RelabelRules(String text, List<Rule> rules) {
+  private RelabelRules(String text, List<RelabelConfig> configs, List<Rule> rules) {
     this.text = text;
+    this.configs = List.copyOf(configs);
     this.rules = List.copyOf(rules);
   }
 
@@ -132,8 +134,9 @@ public final class RelabelRules {
           "expected at most " + TEXT_MAX + " characters of rules, got " + yaml.length());
     }
     try {
+      List<RelabelConfig> configs = reader.apply(yaml);
       return new RelabelRules(
-          yaml, RelabelConfig.numbered(reader.apply(yaml), config -> rule(config, compiler)));
+          yaml, configs, RelabelConfig.numbered(configs, config -> rule(config, compiler)));
     } catch (YAMLException e) {
       throw new IllegalArgumentException(
           "expected rules in YAML: " + e.getMessage() + NoBreakSpace.hint(yaml), e);
@@ -191,6 +194,11 @@ public final class RelabelRules {
   /** The stored form that the rules were parsed from. */
   public String text() {
     return text;
+  }
+
+  /** The rules as the reader that the stored form chose has read them. */
+  List<RelabelConfig> configs() {
+    return configs;
   }
 
   public boolean isEmpty() {

@@ -36,6 +36,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -66,8 +67,8 @@ public record SettingsEndpoint(
    */
   private static final String EXPLICIT = "explicit-settings/";
 
-  private static final Duration CHANGE_LIMIT = Duration.ofSeconds(30);
-  private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
+  static final Duration CHANGE_LIMIT = Duration.ofSeconds(30);
+  static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
 
   /** Each step of a move changes the table too, and may come first. */
   private static final int PLACEMENT_TRIES_MAX = 10;
@@ -122,9 +123,9 @@ public record SettingsEndpoint(
   }
 
   /** The change itself has been made, so a failure here does not fail the request. */
-  private void markExplicit(SettingsChange change) throws InterruptedException {
+  void markExplicit(List<String> names) throws InterruptedException {
     List<Transaction.Change> marks =
-        SettingsTable.namesIn(change).stream()
+        names.stream()
             .filter(name -> !SettingsTable.isOverride(name)) // it exists only if someone set it
             .filter(name -> store.applied(EXPLICIT + name).isEmpty())
             .map(name -> new Transaction.Change(EXPLICIT + name, "yes"))
@@ -138,7 +139,7 @@ public record SettingsEndpoint(
       log.warn(
           "failed to record that {} were set explicitly, so a restore may replace those that have"
               + " their default value: {}",
-          SettingsTable.namesIn(change),
+          names,
           e.getMessage());
     }
   }
@@ -228,7 +229,7 @@ public record SettingsEndpoint(
     HttpReply reply = change(confirmed, wanted::ofShards);
     if (reply.status() == 200) {
       stored.accept(rest.keySet());
-      markExplicit(wanted.ofShards());
+      markExplicit(SettingsTable.namesIn(wanted.ofShards()));
     }
     return reply;
   }
@@ -283,6 +284,16 @@ public record SettingsEndpoint(
 
   private @Nullable HttpReply configure(ShardReplica replica, SettingsChange wanted)
       throws IOException, InterruptedException {
+    return configure(replica, wanted, _ -> true);
+  }
+
+  /**
+   * Changes the settings on the leader, if they are as expected. Null if nothing was changed, and
+   * it is worth trying again: another change came first, or another node takes over.
+   */
+  @Nullable HttpReply configure(
+      ShardReplica replica, SettingsChange wanted, Predicate<Settings> isExpected)
+      throws IOException, InterruptedException {
     Settings present = replica.storage().settings();
     SettingsChange change =
         present == null ? wanted : ProtocolSettings.stamped(wanted, present, clock.millis());
@@ -292,13 +303,15 @@ public record SettingsEndpoint(
     }
     try {
       CommandResult result =
-          ReplicaFailure.await(replica.proposals().configure(change), CHANGE_LIMIT);
+          ReplicaFailure.await(replica.proposals().configure(change, isExpected), CHANGE_LIMIT);
       if (result instanceof CommandResult.Sealed) {
         return askAgain("the settings can't be changed while shard 0 is being split");
       }
       return result instanceof CommandResult.Refused(String reason)
           ? HttpReply.unavailable(reason)
           : present(replica.storage());
+    } catch (ReplicaFailure.Overloaded e) {
+      return null;
     } catch (ReplicaFailure e) {
       boolean isUndone =
           !(e instanceof ReplicaFailure.Unavailable failure)
@@ -311,7 +324,7 @@ public record SettingsEndpoint(
     }
   }
 
-  private static HttpReply askAgain(String failure) {
+  static HttpReply askAgain(String failure) {
     return HttpReply.unavailable(failure + "; it is safe to retry");
   }
 }

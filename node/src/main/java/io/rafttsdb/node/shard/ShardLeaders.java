@@ -34,7 +34,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
   /** The work of a request, for when this node is the leader. */
   @FunctionalInterface
   public interface Local<E extends Exception> {
-    /** Null leaves the request to the next leader. */
+    /** Null has the request tried again after a pause, on whichever node leads then. */
     @Nullable HttpReply run(ShardReplica leader) throws E, InterruptedException;
   }
 
@@ -68,7 +68,8 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
           return reply;
         }
         if (isOver(deadline)) {
-          throw new StoreUnavailable("the leader changed, and no time was left to ask the next");
+          throw new StoreUnavailable(
+              "the leader changed or was busy, and no time was left to ask again");
         }
       } catch (NotFound e) {
         // Time spent waiting for a leader that had the request is not time spent on an election.
