@@ -1,6 +1,6 @@
 /** The page of a node: by the same API that everybody has. */
 
-import { askChoice, offer } from "./chooser";
+import { askChoice, type Choice, offer } from "./chooser";
 import { ConfigurationView } from "./cluster/configuration";
 import { showStanding } from "./cluster/header";
 import { cluster, isBlank, leaderless } from "./cluster/state";
@@ -37,8 +37,7 @@ const CLUSTER_VIEWS = ["overview", "cluster", "configuration"];
 /** These show trouble as it comes, so the count of problems keeps up with them. The overview counts for itself. */
 const LIVE_VIEWS = ["rules", "senders", "queries", "tenants", "cluster"];
 
-let tenants = await askChoice();
-
+let tenants: Choice | null = null;
 const state = new Latest(cluster, stateChanged);
 const queries = new QueryView();
 const nodes = new ClusterView(state);
@@ -164,6 +163,7 @@ function hideCluster(): void {
 }
 
 offerLooks(() => views.get(shown)?.redraw?.());
+tenants = await askChoice();
 const instead = offer(tenants);
 if (instead) put(byId("view"), instead);
 else start();

@@ -50,7 +50,9 @@ function draw({ label, tenants, omitted }: Tenants): HTMLElement[] {
     {
       Tenant: ({ name }) => h("a", { href: `#tenants/${encodeURIComponent(name)}` }, name),
       Series: ({ series, seriesLimit }) =>
-        h("span", { class: seriesLimit > 0 && series > NEAR_LIMIT * seriesLimit && "bad" }, count(series)),
+        seriesLimit > 0 && series > NEAR_LIMIT * seriesLimit
+          ? h("span", { class: "bad" }, `${count(series)} series, near the limit`)
+          : count(series),
       Limit: ({ seriesLimit }) => (seriesLimit > 0 ? count(seriesLimit) : "none"),
       "Accepted/s": ({ requests }) => short(Number(requests.samplesPerSecond.toFixed(2)), 3),
       "Refused samples": ({ requests }) => count(requests.refusedSamples),

@@ -12,7 +12,7 @@ test("a refused sender is in the overview and among the senders, as text", async
   assert.equal(await page.locator("main img").count(), 0);
   await page.getByRole("link", { name: "See senders" }).first().click();
   await page.getByLabel("Search senders").fill("onerror");
-  assert.match(await page.locator("tr", { hasText: MARKUP }).innerText(), /ahead.*too new.*is after.*a="<img.*clock/s);
+  assert.match(await page.locator("tr", { hasText: `a="${MARKUP}` }).innerText(), /ahead.*too new.*is after.*a="<img.*clock/s);
   assert.equal(await page.locator("main img").count(), 0);
 });
 
@@ -43,7 +43,7 @@ test("tenants are shown with their largest metrics, as text", async () => {
   await page.reload();
   await page.getByRole("link", { name: "shop" }).click();
   await page.getByText(MARKUP).waitFor();
-  assert.match(await page.locator("tr", { hasText: "shop" }).innerText(), /90\s+100\s+2\s+7/);
+  assert.match(await page.locator("tr", { hasText: "shop" }).innerText(), /90 series, near the limit\s+100\s+2\s+7/);
   assert.equal(await page.locator("main img").count(), 0);
 });
 

@@ -142,7 +142,7 @@ test("the chosen tenant stays in the address, and is in every request and in the
   await addressed("tenant=blog");
   await editor().waitFor();
   await page.getByLabel("Tenant", { exact: true }).selectOption("shop");
-  await addressed("tenant=shop");
+  await page.waitForURL(/tenant=shop/);
   await page.reload();
   const asked = new Map();
   page.on("request", (request) => {
