@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
 /** {@code raft-tsdb relabel}: edits the setting receive_relabel_configs, one rule at a time. */
 @Command(
     name = "relabel",
-    header = "Adds or removes one rule that drops or changes arriving series.",
+    header = "Adds or removes a relabeling rule for arriving series.",
     description =
         "Lists, adds and removes the relabeling rules that apply to all writes, which are the setting receive_relabel_configs. See docs/settings.md.",
     footer = {
@@ -62,7 +62,7 @@ public final class RelabelCommand implements Runnable {
     Answer answer = request.send();
     if (answer.statusCode() == HTTP_NOT_FOUND) {
       throw new Refused(
-          "does not know this command, as a node of 0.4.0 would not: name an upgraded node with --url");
+          "answered 404, as a node of release 0.4.0 does: name an upgraded node with --url");
     }
     answer.require(HTTP_OK);
     return answer;

@@ -11,8 +11,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
     name = "list",
-    description =
-        "Lists the relabeling rules with their numbers, in the order in which they apply.",
+    description = "Lists the relabeling rules in order, with their numbers.",
     footer = "  raft-tsdb relabel list")
 final class RelabelListCommand implements Callable<Integer> {
 
