@@ -8,6 +8,7 @@ import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.util.JSONObjectUtils;
 import io.rafttsdb.node.config.IssuerConfig;
+import io.rafttsdb.node.text.Passwords;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
@@ -70,12 +71,12 @@ final class IssuerClient implements IssuerKeys.Source {
     Map<String, Object> found = get(http, url);
     if (!config.issuer().equals(found.get("issuer"))) {
       throw new IOException(
-          url + " is of the issuer " + Claims.text(String.valueOf(found.get("issuer"))));
+          shown(url) + " is of the issuer " + Claims.text(String.valueOf(found.get("issuer"))));
     }
     try {
       return IssuerConfig.httpsUrl(String.valueOf(found.get("jwks_uri")));
     } catch (IllegalArgumentException e) {
-      throw new IOException("jwks_uri of " + url + ": " + e.getMessage(), e);
+      throw new IOException("jwks_uri of " + shown(url) + ": " + e.getMessage(), e);
     }
   }
 
@@ -84,7 +85,7 @@ final class IssuerClient implements IssuerKeys.Source {
     try {
       all = JWKSet.parse(json).toPublicJWKSet();
     } catch (ParseException | RuntimeException e) {
-      throw new IOException(url + " is no valid set of keys (JWKS)", e);
+      throw new IOException(shown(url) + " is no valid set of keys (JWKS)", e);
     }
     JWKSet usable =
         new JWKSet(
@@ -93,7 +94,7 @@ final class IssuerClient implements IssuerKeys.Source {
                     key instanceof ECKey || (key instanceof RSAKey && key.size() >= RSA_BITS_MIN))
                 .toList());
     if (usable.isEmpty()) {
-      throw new IOException(url + " has no EC key, and no RSA key of 2048 bits or more");
+      throw new IOException(shown(url) + " has no EC key, and no RSA key of 2048 bits or more");
     }
     return usable;
   }
@@ -110,12 +111,12 @@ final class IssuerClient implements IssuerKeys.Source {
     if (answer.statusCode() != 200) {
       String hint =
           secretFile == null || isConfigured ? "" : "; it gets the secret only as keys-url";
-      throw new IOException(url + " answered " + answer.statusCode() + hint);
+      throw new IOException(shown(url) + " answered " + answer.statusCode() + hint);
     }
     try {
       return requireNonNull(JSONObjectUtils.parse(answer.body()));
     } catch (ParseException | RuntimeException e) {
-      throw new IOException(url + " answered with no JSON object", e);
+      throw new IOException(shown(url) + " answered with no JSON object", e);
     }
   }
 
@@ -127,11 +128,16 @@ final class IssuerClient implements IssuerKeys.Source {
           .get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       throw new IOException(
-          request.uri() + " has not answered within " + timeout.toSeconds() + " s", e);
+          shown(request.uri()) + " has not answered within " + timeout.toSeconds() + " s", e);
     } catch (ExecutionException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
-      throw new IOException(request.uri() + ": " + FailureText.of(cause), e);
+      throw new IOException(shown(request.uri()) + ": " + FailureText.of(cause), e);
     }
+  }
+
+  /** Its query may hold a token. */
+  private static String shown(URI url) {
+    return Passwords.hiddenInAddress(url.toString());
   }
 
   /** The HTTP client's own refusal would quote the secret. */

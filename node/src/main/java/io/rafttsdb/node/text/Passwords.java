@@ -16,6 +16,9 @@ public final class Passwords {
 
   private static final Pattern SCHEME = Pattern.compile("[a-zA-Z][a-zA-Z0-9+.-]*+://");
 
+  /** An answer may well end with fewer of a secret's first characters by chance. */
+  private static final int TELLING_CHARS_MIN = 4;
+
   private Passwords() {}
 
   /** For running text, such as a line of the log. */
@@ -38,6 +41,20 @@ public final class Passwords {
     return address.lastIndexOf('@') > query // in the password, or in the query
         ? address.substring(0, start) + HIDDEN
         : hiddenInAddress(address.substring(0, query)) + "?" + HIDDEN;
+  }
+
+  /**
+   * For the answer of a server that was sent this secret, since some error pages repeat the
+   * request's headers. The answer may have been cut off in the middle of it.
+   */
+  public static String hiddenInAnswer(String answer, String secret) {
+    String text = answer.replace(secret, HIDDEN);
+    for (int length = secret.length() - 1; length >= TELLING_CHARS_MIN; length--) {
+      if (text.regionMatches(text.length() - length, secret, 0, length)) {
+        return text.substring(0, text.length() - length) + HIDDEN;
+      }
+    }
+    return text;
   }
 
   private static String withoutUser(String text) {

@@ -44,6 +44,13 @@ final class PasswordsTest {
   }
 
   @Test
+  void anAnswerLosesTheSecretEvenIfItIsCutOffWithinIt() {
+    assertThat(Passwords.hiddenInAnswer("bad Qx7Lm2Vb, as in Qx7Lm", "Qx7Lm2Vb"))
+        .isEqualTo("bad xxx, as in xxx");
+    assertThat(Passwords.hiddenInAnswer("no Q", "Qx7Lm2Vb")).isEqualTo("no Q");
+  }
+
+  @Test
   void anAtSignInAPathIsNoPassword() {
     for (String text : List.of("https://proxy/@team", "http://am:9093/@a,https://q/@b")) {
       Map<String, List<String>> url = Map.of("alertmanagers", List.of(text));

@@ -6,6 +6,7 @@ import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.http.Caller;
 import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.security.Authorities;
+import io.rafttsdb.node.text.Passwords;
 import io.rafttsdb.node.text.TextInput;
 import java.io.IOException;
 import java.io.InputStream;
@@ -96,13 +97,15 @@ final class AlertmanagerClient {
    * Follows redirects itself: the JDK would turn some into a GET, which succeeds without effect.
    */
   private Answer exchange(byte[] json, String tenant) throws IOException {
+    Path secretFile = access.secretFile();
+    String secret = secretFile == null ? null : secret(secretFile);
     URI target = address;
     for (int redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-      HttpURLConnection connection = open(target);
+      HttpURLConnection connection = open(target, secret);
       if (!tenant.isEmpty()) {
         connection.setRequestProperty(TenantCheck.HEADER, tenant);
       }
-      Answer answer = exchange(connection, json);
+      Answer answer = exchange(connection, json, secret);
       String location = connection.getHeaderField("Location");
       if (answer.status() / 100 != 3 || location == null) {
         return redirects == 0 ? answer : redirected(answer, target, connection.getContentType());
@@ -177,7 +180,8 @@ final class AlertmanagerClient {
         && (isSecure(target) || !isSecure(configured));
   }
 
-  private static Answer exchange(HttpURLConnection connection, byte[] json) throws IOException {
+  private Answer exchange(HttpURLConnection connection, byte[] json, @Nullable String secret)
+      throws IOException {
     try {
       try (OutputStream body = connection.getOutputStream()) {
         body.write(json);
@@ -186,6 +190,10 @@ final class AlertmanagerClient {
       boolean isError = status >= HttpURLConnection.HTTP_BAD_REQUEST;
       try (InputStream body = isError ? connection.getErrorStream() : connection.getInputStream()) {
         String text = body == null ? "" : new String(body.readNBytes(TEXT_BYTES_MAX), UTF_8);
+        if (secret != null) {
+          text =
+              Passwords.hiddenInAnswer(Passwords.hiddenInAnswer(text, credentials(secret)), secret);
+        }
         return new Answer(status, text.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]+", " ").strip());
       }
     } catch (IOException e) {
@@ -194,7 +202,7 @@ final class AlertmanagerClient {
     }
   }
 
-  private HttpURLConnection open(URI target) throws IOException {
+  private HttpURLConnection open(URI target, @Nullable String secret) throws IOException {
     HttpURLConnection connection =
         (HttpURLConnection) target.toURL().openConnection(Proxy.NO_PROXY);
     connection.setRequestMethod("POST");
@@ -203,10 +211,9 @@ final class AlertmanagerClient {
     connection.setRequestProperty("Content-Type", "application/json");
     // Some firewalls refuse the JDK's own name as that of a robot.
     connection.setRequestProperty("User-Agent", "raft-tsdb");
-    Path secretFile = access.secretFile();
-    if (secretFile != null && getsSecret(address, target)) {
+    if (secret != null && getsSecret(address, target)) {
       connection.setRequestProperty(
-          "Authorization", authorization(access.user(), secret(secretFile)));
+          "Authorization", (access.user() == null ? "Bearer " : "Basic ") + credentials(secret));
     }
     if (connection instanceof HttpsURLConnection secured) {
       Path authorities = access.authorities();
@@ -257,9 +264,11 @@ final class AlertmanagerClient {
     return secret;
   }
 
-  private static String authorization(@Nullable String user, String secret) {
+  /** What follows the scheme in the header Authorization. */
+  private String credentials(String secret) {
+    String user = access.user();
     return user == null
-        ? "Bearer " + secret
-        : "Basic " + Base64.getEncoder().encodeToString((user + ":" + secret).getBytes(UTF_8));
+        ? secret
+        : Base64.getEncoder().encodeToString((user + ":" + secret).getBytes(UTF_8));
   }
 }
