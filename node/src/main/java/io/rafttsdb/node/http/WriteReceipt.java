@@ -58,7 +58,7 @@ public final class WriteReceipt {
     newestMs = Math.max(newestMs, timestampMs);
   }
 
-  /** Series that the Head did not know, whether or not it took them. */
+  /** Series that the Head did not know, and has taken. */
   public void introduce(long series) {
     newSeries += series;
   }

@@ -300,7 +300,7 @@ public final class Refusals {
     if (batch.sampleCount() > 0) {
       receipt.saw(batch.timestampMs(batch.sampleCount() - 1));
     }
-    receipt.introduce(rowsWithLabels(batch));
+    receipt.introduce(newSeries(batch, storage));
     for (AppendResult.Refused each : own) {
       RefusalReason reason = reasonOf(each);
       receipt.refuse(reason, 1, receipt.has(reason) ? "" : example(each, batch, storage));
@@ -339,10 +339,14 @@ public final class Refusals {
         + seriesOf(refused, batch, storage);
   }
 
-  private static int rowsWithLabels(SampleBatch batch) {
+  /** The Head did not know the rows that have labels. Those that it still lacks were refused. */
+  private static int newSeries(SampleBatch batch, ShardReader storage) {
     int count = 0;
     for (int row = 0; row < batch.rowCount(); row++) {
-      count += batch.ref(row) == SampleBatch.NO_REF ? 1 : 0;
+      if (batch.ref(row) == SampleBatch.NO_REF
+          && storage.refOf(batch.definition(row)) != SampleBatch.NO_REF) {
+        count++;
+      }
     }
     return count;
   }

@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.TreeMap;
@@ -236,7 +237,10 @@ public final class Senders implements HttpServer.Listener, MetricSource {
     evicted++;
   }
 
-  /** Of the users with a label, unless that is empty, and of the callers that contain a text. */
+  /**
+   * Of the users with a label, unless that is empty, and of the callers that contain a text in any
+   * case.
+   */
   public SenderReport report(String label, String text) {
     return report(label, text, SenderReport.Share.ALL, SenderReport.LISTED_MAX);
   }
@@ -248,6 +252,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
 
   private SenderReport report(String label, String text, SenderReport.Share share, int listedMax) {
     long nowMs = clock.millis();
+    String sought = text.toLowerCase(Locale.ROOT);
     List<Map.Entry<Key, Counts>> all;
     synchronized (this) {
       all =
@@ -261,7 +266,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
             .filter(each ->
                 (label.isEmpty() || label.equals(each.getKey().caller.label()))
                     && share.has(each.getKey().caller)
-                    && each.getKey().caller.toString().contains(text))
+                    && each.getKey().caller.toString().toLowerCase(Locale.ROOT).contains(sought))
             .map(each -> describe(each.getKey(), each.getValue(), label, nowMs))
             .filter(each -> each.seenAgoMs() < LISTED_MS)
             .toList(),

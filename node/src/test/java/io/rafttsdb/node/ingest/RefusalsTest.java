@@ -29,4 +29,16 @@ final class RefusalsTest {
     assertThat(refusals.count()).isEqualTo(1);
     assertThat(refusals.text()).contains("timestamp=2000").doesNotContain("timestamp=1000", "more");
   }
+
+  @Test
+  void aSeriesThatIsRefusedIsNotNew() {
+    SampleBatch.Builder batch = new SampleBatch.Builder().series(Labels.of("__name__", "a"));
+    batch.sample(1000, 1);
+    Applied judged = new Applied(0, 0, 1, List.of(new Refused(0, 0, Reason.SERIES_LIMIT)));
+    Refusals refusals = new Refusals();
+
+    refusals.addAll(judged, batch.build(), new Shard());
+
+    assertThat(refusals.receipt().newSeries()).isZero();
+  }
 }

@@ -92,7 +92,7 @@ final class UsageLimitsTest {
           new Caller("", i < few ? "tenant=x" : "tenant=y", "", "agent " + i), senders, queries);
     }
     assertThat(senders.report("tenant=x", "").senders()).hasSize(few);
-    assertThat(senders.report("", "tenant=x").senders()).as("a search").hasSize(few);
+    assertThat(senders.report("", "Tenant=X").senders()).as("a search").hasSize(few);
     assertThat(queries.report("", "tenant=x", "").costliest()).hasSize(few);
   }
 
