@@ -155,14 +155,22 @@ final class TenantIsolationTest {
     assertThat(undecided.get("/")).startsWith("200");
     assertThat(undecided.get("/page.js")).startsWith("200");
     assertThat(undecided.get("/api/v1/labels")).startsWith("400");
-    Map.of(gateway, "\"x\",\"y\"", ofX, "\"x\"", admin, "")
-        .forEach((secret, tenants) ->
+    Map.of(
+            gateway,
+            "['x','y'],'user':'gateway'",
+            ofX,
+            "['x'],'user':'team-x'",
+            admin,
+            "[],'user':'admin'")
+        .forEach((secret, rest) ->
             await()
                 .atMost(NodesInProcess.LIMIT)
                 .untilAsserted(() ->
                     assertThat(new Client(secret, "").get("/api/v1/status/tenants"))
                         .isEqualToIgnoringWhitespace(
-                            "200 {\"label\":\"tenant\",\"tenants\":[" + tenants + "]}")));
+                            "200 {\"label\":\"tenant\",\"tenants\":"
+                                + rest.replace('\'', '"')
+                                + "}")));
   }
 
   private static void operate(String path) {
@@ -403,7 +411,9 @@ final class TenantIsolationTest {
         .atMost(NodesInProcess.LIMIT)
         .untilAsserted(() ->
             assertThat(new Client(admin, "").get("/api/v1/cluster/overview"))
-                .contains("\"critical\":false,\"text\":\"Tenants have rules that fail: typo\"")
+                .contains(
+                    "\"critical\":false,\"text\":\"Tenants have rules that fail: typo\"",
+                    "\"tenants\":[\"typo\"]")
                 .doesNotContain("Rules fail"));
     for (Client other : List.of(new Client(ofX, ""), new Client(admin, ""))) {
       assertThat(other.get("/api/v1/rules")).contains("\"groups\":[]");

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,6 +35,7 @@ import picocli.CommandLine.Option;
 public final class OverviewCommand implements Callable<Integer> {
 
   private static final int EVENTS_MAX = 10;
+  private static final String NONE = "-";
 
   @Option(names = "--json", description = "Print the node's answer, for scripts.")
   private boolean isJson;
@@ -77,19 +79,7 @@ public final class OverviewCommand implements Callable<Integer> {
     }
     TextTable graphs = new TextTable(List.of("LAST HOUR", "OF", "NOW", "LEAST", "MOST"));
     for (Overview.Graph graph : overview.graphs()) {
-      graph
-          .lines()
-          .forEach((name, values) -> {
-            if (!values.isEmpty()) {
-              graphs.add(
-                  List.of(
-                      graph.title(),
-                      name,
-                      amount(graph, values.getLast()),
-                      amount(graph, Collections.min(values)),
-                      amount(graph, Collections.max(values))));
-            }
-          });
+      graph.lines().forEach((name, values) -> graphs.add(row(graph, name, values)));
     }
     console.say("");
     graphs.print(console.out());
@@ -117,6 +107,21 @@ public final class OverviewCommand implements Callable<Integer> {
         .limit(EVENTS_MAX)
         .forEach(event ->
             console.say(Instant.ofEpochSecond(event.timeMs() / 1000) + "  " + event.text()));
+  }
+
+  static List<String> row(Overview.Graph graph, String name, List<Double> values) {
+    // A mean time of zero stands for a step without any request.
+    Predicate<Double> isMeasured = value -> value > 0 || !graph.unit().equals("seconds");
+    List<Double> measured = values.stream().filter(isMeasured).toList();
+    if (measured.isEmpty()) {
+      return List.of(graph.title(), name, NONE, NONE, NONE);
+    }
+    return List.of(
+        graph.title(),
+        name,
+        isMeasured.test(values.getLast()) ? amount(graph, values.getLast()) : NONE,
+        amount(graph, Collections.min(measured)),
+        amount(graph, Collections.max(measured)));
   }
 
   private static String amount(Overview.Graph graph, double value) {

@@ -311,12 +311,16 @@ final class Checkup {
             .sorted()
             .toList();
     if (!tenants.isEmpty()) {
-      warn(
-          "Tenants have rules that fail: "
-              + String.join(", ", tenants.subList(0, Math.min(TENANTS_MAX, tenants.size())))
-              + (tenants.size() > TENANTS_MAX ? " and others" : ""),
-          "The other tenants' rules go on. `raft-tsdb rules list --tenant NAME` shows which fail, and why.",
-          "rules");
+      List<String> named = tenants.stream().limit(TENANTS_MAX).toList();
+      problems.add(
+          new Problem(
+              false,
+              "Tenants have rules that fail: "
+                  + String.join(", ", named)
+                  + (tenants.size() > TENANTS_MAX ? " and others" : ""),
+              "The other tenants' rules go on. `raft-tsdb rules list --tenant NAME` shows which fail, and why.",
+              "rules",
+              named));
     }
     for (MetricFamily.Point each : gauges.points("alertmanager_tenants_refused")) {
       if (each.value() > 0) {

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.diagnosis;
 
 import io.rafttsdb.node.shard.Leadership;
+import io.rafttsdb.node.text.JsonRecords.MayBeAbsent;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,12 @@ public record NodeVitals(
 
   static final Duration STEP = Duration.ofSeconds(10);
 
-  /** The first five are counts since the point before, and the seconds are sums. */
+  /**
+   * The first five are counts since the point before, and the seconds are sums.
+   *
+   * @param freeBytes 0 until the disk is measured
+   * @param lacksSeries whether a replica had yet to catch up, so that {@code series} is too low
+   */
   public record Point(
       long samples,
       long refusedSamples,
@@ -38,5 +44,6 @@ public record NodeVitals(
       double writeSeconds,
       double querySeconds,
       long series,
-      long freeBytes) {}
+      long freeBytes,
+      @MayBeAbsent boolean lacksSeries) {}
 }

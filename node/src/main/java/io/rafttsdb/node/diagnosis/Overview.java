@@ -1,5 +1,8 @@
 package io.rafttsdb.node.diagnosis;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.rafttsdb.node.diagnosis.NodeVitals.Point;
 import io.rafttsdb.node.shard.Leadership;
 import java.time.Instant;
@@ -13,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -38,10 +42,25 @@ public record Overview(
   /** Nodes notice one event at different times. */
   private static final long SAME_EVENT_MS = 30_000;
 
-  /** {@code view} is the one of the page that shows more. */
-  public record Problem(boolean critical, String text, String advice, String view) {}
+  /**
+   * @param view the one of the page that shows more
+   * @param tenants those whose own page has that view; null for the operator's
+   */
+  public record Problem(
+      boolean critical,
+      String text,
+      String advice,
+      String view,
+      @JsonInclude(NON_NULL) @Nullable List<String> tenants) {
+    public Problem(boolean critical, String text, String advice, String view) {
+      this(critical, text, advice, view, null);
+    }
+  }
 
-  /** Each line's values end now. The unit is count, seconds or bytes. */
+  /**
+   * Each line begins with its first measurement, and ends now. The unit is count, bytes, or seconds
+   * for a mean time, which is 0 in a step without any request.
+   */
   public record Graph(
       String title, String unit, long stepSeconds, Map<String, List<Double>> lines) {}
 
@@ -49,7 +68,9 @@ public record Overview(
    * {@code daysLeft} until only the reserve is free; null if the disk is not filling, or that is
    * not known yet.
    */
-  public record Disk(long freeBytes, long sizeBytes, @Nullable Double daysLeft) {}
+  public record Disk(long freeBytes, long sizeBytes, @Nullable Double daysLeft) {
+    static final Disk UNMEASURED = new Disk(0, 0, null);
+  }
 
   public record Event(long timeMs, String text) {}
 
@@ -57,6 +78,7 @@ public record Overview(
       Map<String, NodeVitals> nodes, List<String> silentNodes, String meaningOfSilence) {
     Map<String, Disk> disks = new TreeMap<>();
     nodes.forEach((name, node) -> disks.put(name, node.disk()));
+    disks.values().removeIf(disk -> disk.sizeBytes == 0);
     Stream<Problem> silent =
         silentNodes.stream()
             .map(name ->
@@ -109,8 +131,13 @@ public record Overview(
             "seconds",
             step,
             Map.of("all nodes", means(sums(all, Point::querySeconds), sums(all, Point::queries)))),
-        new Graph("Series in the Head", "count", step, byNode(nodes, Point::series)),
-        new Graph("Free disk space", "bytes", step, byNode(nodes, Point::freeBytes)));
+        new Graph(
+            "Series in the Head", "count", step, byNode(nodes, Point::series, Point::lacksSeries)),
+        new Graph(
+            "Free disk space",
+            "bytes",
+            step,
+            byNode(nodes, Point::freeBytes, point -> point.freeBytes() == 0)));
   }
 
   private static double[] sums(Collection<NodeVitals> nodes, ToDoubleFunction<Point> value) {
@@ -130,14 +157,19 @@ public record Overview(
   }
 
   private static List<Double> means(double[] sums, double[] counts) {
-    return IntStream.range(0, sums.length).mapToObj(i -> sums[i] / Math.max(1, counts[i])).toList();
+    return IntStream.range(0, sums.length)
+        .dropWhile(i -> counts[i] == 0)
+        .mapToObj(i -> sums[i] / Math.max(1, counts[i]))
+        .toList();
   }
 
   private static Map<String, List<Double>> byNode(
-      Map<String, NodeVitals> nodes, ToDoubleFunction<Point> value) {
+      Map<String, NodeVitals> nodes, ToDoubleFunction<Point> value, Predicate<Point> isUnmeasured) {
     Map<String, List<Double>> lines = new TreeMap<>();
-    nodes.forEach(
-        (name, node) -> lines.put(name, node.points().stream().map(value::applyAsDouble).toList()));
+    nodes.forEach((name, node) ->
+        lines.put(
+            name,
+            node.points().stream().dropWhile(isUnmeasured).map(value::applyAsDouble).toList()));
     return lines;
   }
 

@@ -103,9 +103,10 @@ public final class VitalsRecorder implements AutoCloseable {
     Senders.Totals writes = senders.totals();
     QueryCosts.Totals reads = queries.totals();
     ShardMap shards = table.current();
+    List<ShardReplica> replicas =
+        shards.routes().shards().stream().flatMap(shard -> shards.replica(shard).stream()).toList();
     long series =
-        shards.routes().shards().stream()
-            .flatMap(shard -> shards.replica(shard).stream())
+        replicas.stream()
             .filter(ShardReplica::hasCaughtUp)
             .map(ShardReplica::storage)
             // The series of a backlog leave memory on their own, so they are no growth to warn of.
@@ -124,7 +125,8 @@ public final class VitalsRecorder implements AutoCloseable {
             (writes.nanos() - written.nanos()) / 1e9,
             reads.seconds() - queried.seconds(),
             series,
-            freeBytes));
+            freeBytes,
+            shards.isEmpty() || !replicas.stream().allMatch(ShardReplica::hasCaughtUp)));
     written = writes;
     queried = reads;
     if (rounds++ % POINTS_MAX == 0) {
@@ -225,7 +227,9 @@ public final class VitalsRecorder implements AutoCloseable {
   synchronized NodeVitals vitals(Gauges gauges) {
     noteChanges();
     Overview.Disk space =
-        new Overview.Disk(freeBytes(), (long) gauges.value("disk_size_bytes"), daysLeft());
+        disk.state().equals(DiskState.UNKNOWN)
+            ? Overview.Disk.UNMEASURED
+            : new Overview.Disk(freeBytes(), (long) gauges.value("disk_size_bytes"), daysLeft());
     List<Point> recent = List.copyOf(points);
     Checkup checkup = new Checkup(node, gauges, clock.millis());
     checkup.ofNode(table.notReadyReason(), space);

@@ -363,6 +363,9 @@ record RuleListing(
     if (status != null && status.carryover().delayMs() > 0) {
       json.key("delay").raw(seconds(status.carryover().delayMs()));
     }
+    if (status != null) {
+      json.field("lastQueryTime", Instant.ofEpochMilli(status.sampleMs()).toString());
+    }
     json.field("limit", group.limit());
     json.field("health", verdict.health().text());
     if (!verdict.reason().isEmpty()) {

@@ -9,12 +9,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tenants among which the page's user may choose.
+ * The page's user, and the tenants among which it may choose.
  *
  * @param label the setting tenant_label; empty if the cluster has no tenants
  * @param tenants empty for an unrestricted user; {@link TenantCheck#ANY} stands for each one
+ * @param user empty if the cluster has no users
  */
-public record TenantChoice(String label, List<String> tenants) {
+public record TenantChoice(String label, List<String> tenants, String user) {
 
   public static void register(Router.Builder router, TenantCheck.Source setting) {
     router.get(
@@ -31,6 +32,6 @@ public record TenantChoice(String label, List<String> tenants) {
         pass.tenant().isEmpty()
             ? pass.tenants().stream().sorted().toList()
             : List.of(pass.tenant());
-    return HttpReply.json(new TenantChoice(label, tenants));
+    return HttpReply.json(new TenantChoice(label, tenants, pass.user()));
   }
 }

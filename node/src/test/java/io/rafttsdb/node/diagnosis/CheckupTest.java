@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.node.diagnosis.Overview.Problem;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -32,6 +33,14 @@ final class CheckupTest {
     assertThat(problems(gauge, label, text, 1))
         .singleElement()
         .matches(problem -> !problem.critical() && problem.text().contains(expected));
+  }
+
+  @Test
+  void failingRulesNameTheTenantWhosePageShowsThem() {
+    assertThat(
+            problems("tenant_rule_groups_failing", "tenant_name", "shop", 1).getFirst().tenants())
+        .containsExactly("shop");
+    assertThat(problems("rule_groups", "health", "err", 1).getFirst().tenants()).isNull();
   }
 
   @ParameterizedTest

@@ -55,7 +55,7 @@ final class ReleasedReportMessagesTest {
         "reports/vitals.json",
         new NodeVitals(
             List.of(new Overview.Problem(true, "The disk is full.", "Free space.", "cluster")),
-            List.of(new NodeVitals.Point(1, 2, 3, 4, 5, 6.5, 7.5, 8, 9)),
+            List.of(new NodeVitals.Point(1, 2, 3, 4, 5, 6.5, 7.5, 8, 9, false)),
             List.of(new Overview.Event(10, "started")),
             new Overview.Disk(11, 12, 13.5),
             Map.of("retention_time", "15d"),

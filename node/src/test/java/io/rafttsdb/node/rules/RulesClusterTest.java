@@ -109,7 +109,7 @@ final class RulesClusterTest {
       }
       await().atMost(NodesInProcess.LIMIT).until(() -> !samples(nodes, 0, "one").isEmpty());
       assertThat(nodes.get(0, "/api/v1/rules?type=alert").body())
-          .contains("\"lastSeriesFetched\":0");
+          .contains("\"lastSeriesFetched\":0", "\"lastQueryTime\":\"20");
       assertThat(nodes.get(0, "/api/v1/rules?type=record").body())
           .as("it reads no series")
           .doesNotContain("lastSeriesFetched");
