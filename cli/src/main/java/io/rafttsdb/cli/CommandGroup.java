@@ -18,6 +18,7 @@ record CommandGroup(String heading, List<String> commands) {
               "senders",
               "queries",
               "tenants",
+              "metrics",
               "ha",
               "verify",
               "report"),

@@ -27,6 +27,7 @@ import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.NoCommand;
 import io.rafttsdb.cli.demo.DemoCommand;
+import io.rafttsdb.cli.diagnosis.MetricsCommand;
 import io.rafttsdb.cli.diagnosis.OverviewCommand;
 import io.rafttsdb.cli.diagnosis.QueriesCommand;
 import io.rafttsdb.cli.diagnosis.ReportCommand;
@@ -77,6 +78,7 @@ import picocli.CommandLine.Spec;
       OverviewCommand.class,
       SendersCommand.class,
       TenantsCommand.class,
+      MetricsCommand.class,
       QueriesCommand.class,
       QueryCommand.class,
       WriteCommand.class,

@@ -14,6 +14,7 @@ import io.rafttsdb.node.NodeEnd;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.cluster.identity.StartRefused;
+import io.rafttsdb.node.diagnosis.ReadsFile;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.testing.Scope;
@@ -195,6 +196,7 @@ final class DamageTest {
     for (Stop stop : Stop.values()) {
       Set<Path> known = new HashSet<>(Set.of(copyOf(stop).resolve("ballast")));
       known.add(copyOf(stop).resolve(ActivityTracker.FILE_NAME)); // see ActivityTrackerTest
+      known.add(copyOf(stop).resolve(ReadsFile.NAME)); // see ReadsHistoryTest
       known.add(copyOf(stop).resolve("rule-digests")); // see RuleFileRecordTest
       known.add(copyOf(stop).resolve("shard-0/scrub")); // see ScrubRoundsTest
       for (Kind kind : Kind.values()) {

@@ -12,6 +12,7 @@ import io.rafttsdb.node.settings.DistinctSources;
 import io.rafttsdb.node.settings.RelabelingEndpoint;
 import io.rafttsdb.node.settings.RelabelingReport;
 import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.node.usage.MetricReport;
 import io.rafttsdb.node.usage.SenderReport;
 import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
@@ -350,6 +351,44 @@ final class IncidentCommandsTest {
         .contains("of 0 metrics", "check its name");
     assertThat(cluster.ran("export", "logins")).contains("shop").doesNotContain("gone");
     assertThat(cluster.nodes.get(1, "/api/v1/metadata").body()).doesNotContain("of-gone");
+  }
+
+  private static MetricReport metricsOf(String tenant) throws Exception {
+    return JsonRecords.read(
+        cluster.ran("metrics", "--json", "--tenant", tenant), MetricReport.class);
+  }
+
+  @Test
+  @Order(4)
+  void unreadMetricsAreKnownAcrossNodesAndRestartsForEachTenant() throws Exception {
+    writeAs("red", "named 1\nmatched{job=\"j\"} 1\nidle{a=\"1\"} 1\nidle{a=\"2\"} 1\n");
+    writeAs("blue", "named 1\nmatched{job=\"j\"} 1\n");
+    String query = "/api/v1/query?query=" + ClusterClient.escaped("named or {job='j'}");
+    assertThat(cluster.nodes.get(2, query, TenantCheck.HEADER, "red").statusCode()).isEqualTo(200);
+
+    cluster.nodes.stop(2);
+    assertThat(cluster.failed("metrics", "--unread")).isEmpty();
+    assertThat(cluster.run("metrics", "--unread").err()).contains("without the record of n2");
+    assertThat(cluster.ran("metrics", "--tenant", "red")).containsPattern("idle +2 +unknown");
+    long restartMs = System.currentTimeMillis();
+    cluster.nodes.start(2);
+    cluster.nodes.awaitReady(2);
+
+    MetricReport red =
+        await()
+            .atMost(NodesInProcess.LIMIT)
+            .until(() -> metricsOf("red"), report -> report.silentNodes().isEmpty());
+    assertThat(red.knownSinceMs()).isLessThan(restartMs);
+    assertThat(red.metrics())
+        .extracting(each -> each.name() + " " + each.series() + " " + each.unread())
+        .containsExactly("idle 2 true", "matched 1 false", "named 1 false");
+    assertThat(metricsOf("blue").metrics()).hasSize(2).allMatch(MetricReport.Metric::unread);
+    assertThat(cluster.ran("metrics", "--unread"))
+        .containsPattern("idle +2 +unread")
+        .contains("All reads are known since", "less than a week")
+        .doesNotContain("named", "matched");
+    assertThat(cluster.ran("metrics", "--unread", "--start", "" + restartMs))
+        .containsPattern("named +2 .* ago +query");
   }
 
   @Test

@@ -102,6 +102,7 @@ final class LoadBalancerTest {
     assertThat(run("relabel list")).contains("noise");
     run("relabel remove 1");
     assertThat(run("tenants")).contains("has no tenants");
+    assertThat(run("metrics")).containsPattern("fresh +1 .* ago +query");
     assertThat(run("senders")).contains("127.0.0.1");
     assertThat(run("queries")).contains("old[3d]");
     assertThat(attempt("overview").out()).contains("n0", "n3");

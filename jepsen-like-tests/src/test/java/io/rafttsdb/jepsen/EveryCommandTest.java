@@ -79,6 +79,7 @@ class EveryCommandTest {
     assertThat(launcher.run(0, "overview", "--url", url)).contains("Metrics with the most series");
     assertThat(launcher.run(0, "senders", "--url", url)).contains("127.0.0.1");
     assertThat(launcher.run(0, "queries", "--url", url)).contains("room_celsius");
+    assertThat(launcher.run(0, "metrics", "--url", url)).contains("known since");
     assertThat(launcher.run(0, "tenants", "--url", url)).contains("has no tenants");
     assertThat(launcher.run(0, "ha", "--url", url)).contains("HA pair");
     Path report = workshop.directory().resolve("report.zip");

@@ -5,7 +5,9 @@ import io.rafttsdb.node.cluster.health.HealthEndpoints;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.diagnosis.BugReportEndpoints;
 import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
+import io.rafttsdb.node.diagnosis.MetricsEndpoint;
 import io.rafttsdb.node.diagnosis.OtherNodes;
+import io.rafttsdb.node.diagnosis.ReadsKeeper;
 import io.rafttsdb.node.diagnosis.TenantReports;
 import io.rafttsdb.node.diagnosis.VitalsRecorder;
 import io.rafttsdb.node.http.Router;
@@ -15,16 +17,19 @@ import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.placement.Replacements;
+import io.rafttsdb.node.query.MetricLookups;
 import io.rafttsdb.node.query.ReadEndpoints;
 import io.rafttsdb.node.settings.FileDifference;
 import io.rafttsdb.node.shard.ShardMetrics;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.usage.MetricReads;
 import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.node.usage.Senders;
 import io.rafttsdb.node.usage.TenantUsage;
 import io.rafttsdb.node.web.TenantChoice;
 import io.rafttsdb.node.web.WebPage;
 import io.rafttsdb.raft.schedule.LoopFailures;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Supplier;
@@ -34,24 +39,28 @@ final class DiagnosisAssembly {
 
   private final VitalsRecorder vitals;
   private final NodeMetrics nodeMetrics;
+  private final ReadsKeeper readsKeeper;
 
   /**
    * It must be the last assembly to be built: a source added to {@code metrics} later is ignored.
    */
   DiagnosisAssembly(
       NodeConfig config,
+      Path directory,
       ShardTable table,
       PeerTransport transport,
       ReadEndpoints reads,
       Senders senders,
       TenantUsage tenants,
       QueryCosts queryCosts,
+      MetricReads metricReads,
       DiskGauge disk,
       LoopFailures loopFailures,
       Supplier<String> notReadyReason,
       Supplier<List<FileDifference>> fileDifferences,
       Supplier<String> recentLog,
       InstantSource clock,
+      InstantSource agreedClock,
       Router.Builder router,
       List<MetricSource> metrics) {
     boolean hasTls = config.security() != null;
@@ -84,6 +93,10 @@ final class DiagnosisAssembly {
     new DiagnosisEndpoints(others, senders, queryCosts, tenantReports, vitals, nodeMetrics)
         .register(router);
     new BugReportEndpoints(others, recentLog, config.adminApi() || hasTls).register(router);
+
+    MetricLookups lookups = reads.metricLookups();
+    this.readsKeeper = new ReadsKeeper(directory, metricReads, lookups, table, agreedClock);
+    new MetricsEndpoint(others, readsKeeper, lookups, agreedClock).register(router);
   }
 
   private static void collect(LoopFailures loopFailures, MetricSink sink) {
@@ -102,9 +115,16 @@ final class DiagnosisAssembly {
 
   void start(LoopFailures failures) {
     vitals.start(failures);
+    readsKeeper.start(failures);
   }
 
   void stop() {
     vitals.close();
+    readsKeeper.stop();
+  }
+
+  /** To be called after the last request has ended. */
+  void saveReads() {
+    readsKeeper.save();
   }
 }

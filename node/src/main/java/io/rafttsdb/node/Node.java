@@ -120,7 +120,7 @@ public final class Node implements AutoCloseable {
     UlidSource ulids = new UlidSource(clock, random, resources.clock()::isTrusted);
     this.peers =
         new PeerAssembly(config, directory, table, resources.clock(), random, routes, metrics);
-    this.usage = new UsageAssembly(table, clock, metrics);
+    this.usage = new UsageAssembly(table, clock, agreedClock, metrics);
     this.cluster =
         new ClusterAssembly(
             config,
@@ -171,6 +171,7 @@ public final class Node implements AutoCloseable {
             peers.transport(),
             () -> resources.heap().readBytesMax(writes.labelCacheBytes()),
             usage.queryCosts(),
+            usage.metricReads(),
             clock,
             random,
             routes,
@@ -213,18 +214,21 @@ public final class Node implements AutoCloseable {
     this.diagnosis =
         new DiagnosisAssembly(
             config,
+            path,
             table,
             peers.transport(),
             reads.endpoints(),
             usage.senders(),
             usage.tenants(),
             usage.queryCosts(),
+            usage.metricReads(),
             resources.disk(),
             loopFailures,
             placement::notReadyReason,
             this::fileDifferences,
             recentLog,
             clock,
+            agreedClock,
             routes,
             metrics);
 
@@ -509,6 +513,7 @@ public final class Node implements AutoCloseable {
     server.close(HTTP_CLOSE_LIMIT);
     peers.transport().close();
     tracker.close();
+    diagnosis.saveReads();
 
     // 5. Close Raft, and only then let another process open the directory.
     try {

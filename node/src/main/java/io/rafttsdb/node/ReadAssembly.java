@@ -9,6 +9,7 @@ import io.rafttsdb.node.query.ServerStatusEndpoints;
 import io.rafttsdb.node.read.ShardLocator;
 import io.rafttsdb.node.retention.AdminEndpoints;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.usage.MetricReads;
 import io.rafttsdb.node.usage.QueryCosts;
 import java.time.InstantSource;
 import java.util.List;
@@ -28,6 +29,7 @@ final class ReadAssembly {
       PeerTransport transport,
       LongSupplier memoryBytesMax,
       QueryCosts costs,
+      MetricReads metricReads,
       InstantSource clock,
       RandomGenerator random,
       Router.Builder router,
@@ -40,6 +42,7 @@ final class ReadAssembly {
             table,
             locator,
             costs,
+            metricReads,
             clock,
             config.features(),
             config.queries(),

@@ -4,6 +4,7 @@ import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.Instruments.HttpMetrics;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.usage.MetricReads;
 import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.node.usage.Senders;
 import io.rafttsdb.node.usage.TenantUsage;
@@ -11,15 +12,20 @@ import io.rafttsdb.storage.api.TenantSettings;
 import java.time.InstantSource;
 import java.util.List;
 
-/** Builds the counters of requests, by route, by sender, by tenant and by query. */
+/** Builds the counters of requests, by route, by sender, by tenant, by query and by metric. */
 final class UsageAssembly {
 
   private final Instruments instruments = new Instruments();
   private final TenantUsage tenants;
   private final Senders senders;
   private final QueryCosts queryCosts;
+  private final MetricReads metricReads;
 
-  UsageAssembly(ShardTable table, InstantSource clock, List<MetricSource> metrics) {
+  UsageAssembly(
+      ShardTable table,
+      InstantSource clock,
+      InstantSource agreedClock,
+      List<MetricSource> metrics) {
     metrics.add(instruments);
 
     this.tenants =
@@ -32,6 +38,12 @@ final class UsageAssembly {
 
     this.queryCosts = new QueryCosts(clock, tenants::queried);
     metrics.add(queryCosts);
+
+    this.metricReads =
+        new MetricReads(
+            agreedClock,
+            () -> TenantSettings.in(table.settings()).label(),
+            MetricReads.bytesMaxOf(Runtime.getRuntime().maxMemory()));
   }
 
   Instruments instruments() {
@@ -48,5 +60,9 @@ final class UsageAssembly {
 
   QueryCosts queryCosts() {
     return queryCosts;
+  }
+
+  MetricReads metricReads() {
+    return metricReads;
   }
 }

@@ -42,6 +42,7 @@ final class ReleasedExchangesTest {
       Set.of(
           "scrub",
           "diagnostics",
+          "metrics",
           "placement",
           "scale-out",
           "recover-shard",

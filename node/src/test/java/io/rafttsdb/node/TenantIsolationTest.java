@@ -64,6 +64,10 @@ final class TenantIsolationTest {
   /** These show times, or the asker's own earlier requests. */
   private static final Pattern OF_REQUESTS = Pattern.compile(".*/(senders|queries|query_trace)");
 
+  /** The parts of other answers that do so. */
+  private static final String OF_OWN_REQUESTS =
+      "\"requests\":\\{.*?}|\"knownSinceMs\":\\d+|\"lastReadMs\":[^}]*";
+
   @TempDir private static Path directory;
   private static NodesInProcess nodes;
   private static HttpClient http;
@@ -247,7 +251,7 @@ final class TenantIsolationTest {
                 route + " " + user.getKey(),
                 OF_REQUESTS.matcher(route).matches()
                     ? answer.substring(0, 3)
-                    : answer.replaceAll("\"requests\":\\{.*?}", ""));
+                    : answer.replaceAll(OF_OWN_REQUESTS, ""));
           });
     }
     return all;
@@ -266,6 +270,7 @@ final class TenantIsolationTest {
             "GET /federate",
             "POST /api/v1/read",
             "POST " + DELETE,
+            "GET /api/v1/cluster/metrics",
             "GET /api/v1/cluster/tenants")) {
       assertThat(before.get(route + " by a gateway"))
           .as(route)

@@ -65,6 +65,7 @@ final class UserLabelTest {
               "/api/v1/search/metric_names", "/api/v1/search/metric_names?include_metadata=true"),
           Map.entry("/api/v1/search/label_names", "/api/v1/search/label_names"),
           Map.entry("/api/v1/search/label_values", "/api/v1/search/label_values?label=owner"),
+          Map.entry("/api/v1/cluster/metrics", "/api/v1/cluster/metrics"),
           Map.entry("/federate", "/federate?match[]=" + ALL));
 
   /** Tested by methods of their own. */
@@ -175,6 +176,7 @@ final class UserLabelTest {
           "/api/v1/cluster/members/{name}/replace",
           "/api/v1/cluster/members/{name}/status",
           "/api/v1/cluster/members/{name}/verify/{step}",
+          "/api/v1/cluster/metrics/reads",
           "/api/v1/cluster/read",
           "/api/v1/cluster/relabeling",
           "/api/v1/cluster/restore",

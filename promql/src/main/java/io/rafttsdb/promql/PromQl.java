@@ -26,9 +26,11 @@ import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.promql.value.QueryResult.QueryStats;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -215,6 +217,24 @@ public final class PromQl {
             : new Grid(startMs, stepMs, (int) ((endMs - startMs) / stepMs + 1));
     return new Plan(expr, grid, endMs, stepMs, within.lookback(), within.subqueryStep())
         .selections();
+  }
+
+  /** The matchers of all that a query may select at any time, also of what its functions add. */
+  public static List<List<Matcher>> selectors(Expr expr) {
+    List<List<Matcher>> all = new ArrayList<>();
+    addSelectors(expr, all);
+    return all;
+  }
+
+  private static void addSelectors(Expr expr, List<List<Matcher>> all) {
+    switch (expr) {
+      case Expr.VectorSelector selector -> all.add(selector.matchers());
+      case Expr.Call call when call.function().equals("info") -> {
+        addSelectors(call.arguments().getFirst(), all);
+        all.add(Plan.infoMatchers(call));
+      }
+      default -> expr.children().forEach(child -> addSelectors(child, all));
+    }
   }
 
   private static void checkTime(long timeMs) {

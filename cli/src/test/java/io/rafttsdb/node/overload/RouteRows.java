@@ -305,10 +305,12 @@ final class RouteRows {
         "GET /api/v1/cluster/overview",
         "GET /api/v1/cluster/senders",
         "GET /api/v1/cluster/tenants",
+        "GET /api/v1/cluster/metrics/reads",
         "GET /api/v1/cluster/queries",
         "GET /api/v1/cluster/diagnostics",
         "GET /api/v1/admin/log",
         "GET /api/v1/admin/threads");
+    fixed("charges each metric to the budget of a read", "GET /api/v1/cluster/metrics");
     fixed(
         "evaluates a query within the budget of one, and has a short answer",
         "GET /api/v1/query_trace",

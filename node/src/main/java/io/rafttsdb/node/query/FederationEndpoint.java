@@ -64,6 +64,7 @@ record FederationEndpoint(PromQl engine, Reads reads, InstantSource clock) {
         parameters.demand(),
         budget -> {
           List<Selection> selections = selections(parameters, nowMs, budget);
+          reads.note(request, selections.stream().map(Selection::matchers).toList());
           return read -> read.call(() -> answer(read, selections, names, isProtobuf));
         });
   }

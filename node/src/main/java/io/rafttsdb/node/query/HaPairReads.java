@@ -68,6 +68,11 @@ record HaPairReads(String replicaLabel, OperatorPairs pairs) {
         .anyMatch(this::isOfReplica);
   }
 
+  /** The matchers that are taken as they are. They match at least all that is selected. */
+  List<Matcher> withoutWidened(List<Matcher> matchers) {
+    return matchers.stream().filter(each -> !isOfReplica(each)).toList();
+  }
+
   private Selection widened(Selection all, BudgetScope budget) {
     List<Matcher> matchers =
         all.matchers().stream()

@@ -308,6 +308,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
                   .map(VectorSelector::matchers)
                   .distinct()
                   .toList();
+          reads.note(request, selectors);
           return read -> read.call(() -> exemplars(read, selectors, startMs, endMs));
         });
   }

@@ -97,8 +97,11 @@ record QueryEndpoint(
     }
   }
 
-  private Expr parsed(String text, @Nullable UserLabel label, RequestBudget budget) {
+  /** The query counts as a read from here on, even if it fails or is answered from the cache. */
+  private Expr parsed(String text, HttpRequest request, RequestBudget budget) {
     Expr expr = engine.parse(text, budget);
+    reads.note(request, PromQl.selectors(expr));
+    UserLabel label = request.userLabel();
     return label == null || !label.isTenant()
         ? expr
         : ImpliedLabel.ignoredIn(expr, label.name(), label.value(), budget);
@@ -141,7 +144,7 @@ record QueryEndpoint(
           Query query =
               new Query(
                   text,
-                  parsed(text, request.userLabel(), budget),
+                  parsed(text, request, budget),
                   startMs,
                   endMs,
                   stepMs,
@@ -225,7 +228,7 @@ record QueryEndpoint(
           demand,
           within.timeout(),
           budget -> {
-            Expr expr = parsed(text, demand.label(), budget);
+            Expr expr = parsed(text, parameters.request(), budget);
             Query query = new Query(text, expr, startMs, endMs, stepMs, within, demand.label());
             return read ->
                 answer(

@@ -18,6 +18,7 @@ import io.rafttsdb.node.read.ShardOperation;
 import io.rafttsdb.node.read.ShardReadServer;
 import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.usage.MetricReads;
 import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.node.usage.TenantReport;
 import io.rafttsdb.promql.PromQl;
@@ -60,6 +61,7 @@ public final class ReadEndpoints implements MetricSource {
       ShardTable table,
       ShardLocator locator,
       QueryCosts costs,
+      MetricReads metricReads,
       InstantSource clock,
       Set<Feature> features,
       QueryPolicy policy,
@@ -71,7 +73,8 @@ public final class ReadEndpoints implements MetricSource {
             Reads.Gate.of(table, locator, clock),
             new MemoryPool(() -> readBytesMax(memoryBytes.getAsLong(), cacheBytesMax)),
             policy,
-            costs),
+            costs,
+            metricReads),
         () -> RuleSettings.appliedInterval(table),
         clock,
         features,
@@ -132,6 +135,8 @@ public final class ReadEndpoints implements MetricSource {
         in -> new CountTenants(in.count()),
         CountLabels.NAME,
         CountLabels::readRequest,
+        CountMetrics.NAME,
+        _ -> new CountMetrics(),
         SummarizeHead.NAME,
         SummarizeHead::readRequest,
         AggregateSeries.NAME,
@@ -164,6 +169,10 @@ public final class ReadEndpoints implements MetricSource {
                     reads.view(demand, budget.deadline().left()).storage(),
                     only != null,
                     new BudgetScope(budget))));
+  }
+
+  public MetricLookups metricLookups() {
+    return new MetricLookups(engine, reads);
   }
 
   Reads reads() {

@@ -125,7 +125,7 @@ public record ReadParameters(HttpRequest request) {
   }
 
   /** Maximum number of results. A limit of 0 is none, and becomes Integer.MAX_VALUE. */
-  int limit() throws ApiError {
+  public int limit() throws ApiError {
     long limit =
         number(
             "limit",

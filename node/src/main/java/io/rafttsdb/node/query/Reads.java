@@ -22,12 +22,15 @@ import io.rafttsdb.node.read.ShardReadServer;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.usage.LastRead;
+import io.rafttsdb.node.usage.MetricReads;
 import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.node.usage.QueryReport;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
 import io.rafttsdb.storage.api.QueryFailure.EngineClosed;
 import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -85,13 +88,15 @@ public final class Reads {
 
   private final Gate gate;
   private final QueryCosts queries;
+  private final MetricReads metrics;
   private final MemoryPool pool;
   private final QueryLimits limits;
   private final boolean isRemoteShardsOnly;
   private final Map<Kind, Permits> permits = new EnumMap<>(Kind.class);
 
-  Reads(Gate gate, MemoryPool pool, QueryPolicy policy, QueryCosts queries) {
+  Reads(Gate gate, MemoryPool pool, QueryPolicy policy, QueryCosts queries, MetricReads metrics) {
     this.queries = queries;
+    this.metrics = metrics;
     this.gate = gate;
     this.pool = pool;
     this.limits = policy.limits();
@@ -250,6 +255,17 @@ public final class Reads {
 
   boolean isRemoteShardsOnly() {
     return isRemoteShardsOnly;
+  }
+
+  /** Notes which metrics a client reads, unless it says that it only looks up what there is. */
+  void note(HttpRequest request, List<List<Matcher>> selectors) {
+    if (!"true".equals(request.parameter("lookup"))) {
+      metrics.note(selectors, request.userLabel(), LastRead.Reader.QUERY);
+    }
+  }
+
+  void note(RuleOwner owner, List<List<Matcher>> selectors) {
+    metrics.note(selectors, owner.label(), LastRead.Reader.RULE);
   }
 
   /** The only way to the storage, so that a user's label always restricts what is seen. */

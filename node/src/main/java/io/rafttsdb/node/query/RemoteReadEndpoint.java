@@ -14,6 +14,7 @@ import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.node.read.ShardSeriesMerge;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
+import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -46,8 +47,20 @@ record RemoteReadEndpoint(Reads reads) {
         demand,
         budget -> {
           RemoteReadRequest asked = decoded(request.body(), budget);
-          return read -> answer(request, asked, read);
+          return read -> {
+            reads.note(request, selectorsOfSamples(request, asked, read));
+            return answer(request, asked, read);
+          };
         });
+  }
+
+  private static List<List<Matcher>> selectorsOfSamples(
+      HttpRequest request, RemoteReadRequest asked, Reads.Read read) {
+    HaPairReads pair = HaPairReads.of(request, read.storage().settings());
+    return asked.queries().stream()
+        .filter(query -> !query.labelsOnly())
+        .map(query -> pair.withoutWidened(query.selection().matchers()))
+        .toList();
   }
 
   private static HttpReply answer(HttpRequest request, RemoteReadRequest asked, Reads.Read read)

@@ -352,9 +352,11 @@ public final class RuleQueries {
               .withLookback(lookback)
               .withSubqueryStep(subqueryStep.get());
       Function<SeriesSource, QueryResult> evaluation =
-          source ->
-              engine.instant(
-                  owner.adapt(engine.parse(text, budget), budget), timeMs, source, within, budget);
+          source -> {
+            Expr expr = engine.parse(text, budget);
+            reads.note(owner, PromQl.selectors(expr));
+            return engine.instant(owner.adapt(expr, budget), timeMs, source, within, budget);
+          };
       return read(
           series -> {
             Optional<QueryResult> pushed =

@@ -8,13 +8,17 @@ import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.LabelTally;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import io.rafttsdb.storage.model.SeriesView;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -83,6 +87,34 @@ public final class ShardView {
             ? all.get(only.value())
             : null;
     return own == null ? Map.of() : Map.of(only.value(), own);
+  }
+
+  /** Visits each metric that has visible series in the Head, with their number. */
+  public void forEachMetric(RequestBudget budget, ObjLongConsumer<String> visitor) {
+    if (only == null) {
+      shard.labelCounts().forEachValue(Labels.METRIC_NAME, visitor);
+    } else if (only.name().equals(TenantSettings.in(shard.settings()).label())) {
+      tenants().values().forEach(own -> own.byMetric().forEach(visitor::accept));
+    } else {
+      countSelected(budget, visitor);
+    }
+  }
+
+  /** The Head keeps no counts for a label other than the tenants'. */
+  private void countSelected(RequestBudget budget, ObjLongConsumer<String> visitor) {
+    Selection ofHead = new Selection(List.of(), shard.cutUpToMs(), Long.MAX_VALUE);
+    try (SelectedSeries selected = select(List.of(ofHead), Integer.MAX_VALUE, budget);
+        BudgetScope table = new BudgetScope(budget)) {
+      Map<String, Long> counts = new HashMap<>();
+      for (SeriesView series : selected.series().getFirst()) {
+        table.work(1);
+        String name = series.labels().metricName();
+        if (counts.merge(name, 1L, Long::sum) == 1) {
+          table.charge(BudgetScope.ENTRY_BYTES + BudgetScope.bytesOf(name));
+        }
+      }
+      counts.forEach(visitor::accept);
+    }
   }
 
   /** For statistics over all series; throws on a restricted view. */

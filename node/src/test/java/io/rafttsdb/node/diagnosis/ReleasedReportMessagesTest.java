@@ -3,6 +3,8 @@ package io.rafttsdb.node.diagnosis;
 import static io.rafttsdb.node.ReleasedMessages.assertRecord;
 
 import io.rafttsdb.node.http.Caller;
+import io.rafttsdb.node.usage.LastRead;
+import io.rafttsdb.node.usage.MetricReport;
 import io.rafttsdb.node.usage.QueryReport;
 import io.rafttsdb.node.usage.SenderReport;
 import io.rafttsdb.node.usage.TenantReport;
@@ -36,6 +38,18 @@ final class ReleasedReportMessagesTest {
             List.of(new TenantReport.Metric("up", 3)),
             new TenantReport.Requests(4.5, 5, 6, 7, 8, 9, 10.5));
     assertRecord("reports/tenants.json", new TenantReport("team", List.of(tenant), 11, SILENT));
+  }
+
+  @Test
+  void reads() throws IOException {
+    Map<String, LastRead> metrics = Map.of("up", new LastRead(2, LastRead.Reader.RULE));
+    assertRecord("reports/reads.json", new NodeReads("n0-a", List.of("n0-a", "n1-b"), 1L, metrics));
+  }
+
+  @Test
+  void metrics() throws IOException {
+    var metric = new MetricReport.Metric("up", 2, 3L, LastRead.Reader.QUERY, false);
+    assertRecord("reports/metrics.json", new MetricReport(1L, SILENT, List.of(metric), 4));
   }
 
   @Test

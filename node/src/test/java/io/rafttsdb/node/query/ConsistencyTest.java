@@ -71,6 +71,8 @@ final class ConsistencyTest {
           .until(() -> stale(nodes, follower, "1ms", "500ms") == 503); // it is not any more
       assertThat(nodes.get(follower, QUERY + "&consistency=stale").statusCode()).isEqualTo(200);
       assertThat(nodes.get(follower, QUERY + "&timeout=300ms").statusCode()).isEqualTo(503);
+      assertThat(nodes.get(follower, "/api/v1/cluster/metrics").body())
+          .contains("\"knownSinceMs\":null", "\"n" + leader + "\"");
     }
   }
 

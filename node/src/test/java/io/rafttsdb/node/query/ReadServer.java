@@ -2,7 +2,9 @@ package io.rafttsdb.node.query;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.MemoryPool;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
@@ -10,6 +12,8 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.query.Reads.Gate;
 import io.rafttsdb.node.settings.SettingsTable;
+import io.rafttsdb.node.usage.LastRead;
+import io.rafttsdb.node.usage.MetricReads;
 import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.storage.Shard;
@@ -31,6 +35,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -47,6 +52,7 @@ final class ReadServer implements AutoCloseable {
   private static final long CACHE_BYTES = 8 << 20;
 
   private final Shard storage = new Shard();
+  private final MetricReads metricReads = newMetricReads();
   private final ReadEndpoints endpoints;
   private final HttpServer server;
   private final HttpClient client = HttpClient.newHttpClient();
@@ -83,17 +89,26 @@ final class ReadServer implements AutoCloseable {
     this.server = start(endpoints);
   }
 
+  private static MetricReads newMetricReads() {
+    return new MetricReads(InstantSource.system(), () -> "", MetricReads.BYTES_MAX);
+  }
+
   static Reads reads(Gate gate, long memoryBytes, QueryPolicy policy) {
+    return reads(gate, memoryBytes, policy, newMetricReads());
+  }
+
+  private static Reads reads(Gate gate, long memoryBytes, QueryPolicy policy, MetricReads metrics) {
     return new Reads(
         gate,
         new MemoryPool(() -> memoryBytes),
         policy,
-        new QueryCosts(InstantSource.system(), _ -> {}));
+        new QueryCosts(InstantSource.system(), _ -> {}),
+        metrics);
   }
 
-  private static ReadEndpoints endpoints(Gate gate, long memoryBytes, QueryPolicy policy) {
+  private ReadEndpoints endpoints(Gate gate, long memoryBytes, QueryPolicy policy) {
     return new ReadEndpoints(
-        reads(gate, memoryBytes, policy),
+        reads(gate, memoryBytes, policy, metricReads),
         QueryLimits.DEFAULT::subqueryStep,
         () -> Instant.ofEpochMilli(NOW_MS),
         Set.of(),
@@ -149,6 +164,26 @@ final class ReadServer implements AutoCloseable {
             .filter(point -> point.labels().containsValue("hit"))
             .mapToDouble(point -> point.value())
             .sum();
+  }
+
+  /** The metrics that have been read since the last call. */
+  Map<String, LastRead> takeReads() throws ApiError, InterruptedException {
+    for (MetricReads.Unresolved each : metricReads.unresolvedFor("")) {
+      endpoints
+          .metricLookups()
+          .names(
+              each.selector(),
+              each.scope(),
+              Deadline.after(Duration.ofMinutes(1)),
+              names -> metricReads.resolved(each, names));
+    }
+    Map<String, LastRead> reads = metricReads.knownTo("").metrics();
+    metricReads.makeRoom(_ -> false, Long.MAX_VALUE);
+    return reads;
+  }
+
+  RuleQueries rules() {
+    return endpoints.ofRules();
   }
 
   int port() {

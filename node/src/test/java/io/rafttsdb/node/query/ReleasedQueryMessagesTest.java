@@ -81,6 +81,13 @@ final class ReleasedQueryMessagesTest {
     assertThat(read).containsExactly("é3");
   }
 
+  @Test
+  void metrics() throws IOException {
+    List<TenantReport.Metric> metrics = List.of(new TenantReport.Metric("m", 2));
+    sent("metrics", new CountMetrics());
+    assertThat(answered("metrics", new CountMetrics(), metrics)).isEqualTo(metrics);
+  }
+
   /** The rate of a gauge adds an annotation to the answer. */
   @Test
   void everyAggregationThatIsPushedDown() {

@@ -272,6 +272,30 @@ class RemoteReadTest {
     assertThat(samples.getLast().values()).containsExactly(3.0);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {SAMPLES, CHUNKS})
+  void samplesCountAsAReadOfTheirMetricButLabelsDoNot(int type) throws Exception {
+    var _ = read(types(type), query("m", 0, 1, ""), query("other", 0, 1, "series"));
+    assertThat(server.takeReads()).containsOnlyKeys("m");
+  }
+
+  /** No stored series has the first label, and PromQL could not spell the second. */
+  @ParameterizedTest
+  @ValueSource(strings = {"__replica__", ""})
+  void aMatcherThatCannotBeLookedUpHidesNoRead(String label) throws Exception {
+    server.deduplicateHaPairs();
+    byte[] query =
+        message(out ->
+            out.writeByteArray(
+                3,
+                message(matcher -> {
+                  matcher.writeString(2, label);
+                  matcher.writeString(3, label.isEmpty() ? "" : "a");
+                })));
+    var _ = read(types(SAMPLES), query);
+    assertThat(server.takeReads()).containsOnlyKeys("m", "other");
+  }
+
   @Test
   void aPodOfTheOperatorGetsItsPairsSeriesJoinedWithItsOwnEarlierOnes() throws Exception {
     String label = "prometheus_replica";

@@ -248,7 +248,8 @@ public final class Plan {
     return requireNonNull(infoSelectors.get(call), "the call was not planned");
   }
 
-  private void selectInfo(Call call, Grid grid) {
+  /** The matchers of the info series of a call of {@code info}. */
+  public static List<Matcher> infoMatchers(Call call) {
     List<Matcher> matchers = new ArrayList<>();
     if (call.arguments().size() > 1) {
       matchers.addAll(((VectorSelector) call.arguments().get(1)).matchers());
@@ -260,7 +261,11 @@ public final class Plan {
     } else if (ofName.stream().allMatch(Plan::isNegative)) {
       matchers.add(new Matcher(Matcher.Type.REGEX, Labels.METRIC_NAME, InfoLabels.ANY_METRIC));
     }
-    VectorSelector selector = new VectorSelector(matchers, Modifiers.NONE, call.span());
+    return matchers;
+  }
+
+  private void selectInfo(Call call, Grid grid) {
+    VectorSelector selector = new VectorSelector(infoMatchers(call), Modifiers.NONE, call.span());
     infoSelectors.put(call, selector);
     if (grid.count() > 0) {
       List<VectorSelector> ofBase = Expr.selectors(call.arguments().getFirst());

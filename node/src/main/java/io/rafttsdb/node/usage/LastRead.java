@@ -1,0 +1,19 @@
+package io.rafttsdb.node.usage;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+
+/** When something was last read, and by what. */
+public record LastRead(long timeMs, Reader by) {
+
+  public enum Reader {
+    /** Any request for samples or exemplars, also federation and remote read. */
+    @JsonProperty("query")
+    QUERY,
+    @JsonProperty("rule")
+    RULE
+  }
+
+  public LastRead orLater(LastRead other) {
+    return other.timeMs >= timeMs ? other : this;
+  }
+}
