@@ -89,6 +89,18 @@ test("stacked curves add up, where there are any", () => {
   assert.deepEqual([...high], [3, 3, none]);
 });
 
+test("quantiles of a histogram with custom buckets are linear within a bucket", () => {
+  const buckets = [
+    [-Infinity, 0.1, 2],
+    [0.1, 10, 6],
+    [10, Infinity, 2],
+  ];
+  assert.equal(page.quantile({ count: 10, sum: 50, buckets }, 0.1), 0.05);
+  assert.equal(page.quantile({ count: 10, sum: 50, buckets }, 0.5), 5.05);
+  assert.equal(page.quantile({ count: 10, sum: 50, buckets }, 0.9), 10);
+  assert.equal(page.quantile({ count: 6, sum: 30, buckets: [[1, 3, 6]] }, 0.5), 2);
+});
+
 test("quantiles of a native histogram lie in their buckets", () => {
   const histogram = {
     count: 10,
@@ -178,7 +190,8 @@ test("numbers are rounded before they get a prefix, and close ones get more digi
 
 test("a quantile is found in a bucket of any width, and is not negative if no observation is", () => {
   const of = (...buckets) => page.quantile({ count: 2, sum: 0, buckets }, 0.25);
-  assert.ok(Math.abs(of([1e-300, 1e300, 2]) / 1e-150 - 1) < 1e-9);
+  assert.ok(Math.abs(of([2 ** 992, 2 ** 1008, 2]) / 2 ** 996 - 1) < 1e-9);
+  assert.equal(of([1e-300, 1e300, 2]), 2.5e299);
   assert.equal(of([-1e308, 1e308, 2]), -5e307);
   assert.equal(of([-1, 1, 2], [1, 2, 0]), 0.25);
 });
