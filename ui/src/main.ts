@@ -21,6 +21,8 @@ import { RulesView } from "./rules/view";
 
 interface View {
   element: HTMLElement;
+  /** Called before `open` when the user comes from another view. */
+  enter?(): unknown;
   /** `detail` is what follows the view's name and a slash in the address. */
   open(detail?: string): unknown;
   /** Asks again by itself, while it is shown. */
@@ -56,7 +58,7 @@ const views = new Map<string, View>(
       },
       redraw: () => queries.redraw(),
     },
-    metrics: new MetricsView({ ask: asked, consistency: () => queries.consistency() }),
+    metrics: new MetricsView(asked),
     rules: new RulesView(asked, () => Boolean(tenants?.label)),
     senders: sendersView(),
     queries: queriesView(),
@@ -80,6 +82,7 @@ async function open(): Promise<void> {
   if (shown !== name) {
     put(byId("view"), view.element);
     unpad();
+    view.enter?.();
   }
   shown = name;
   await view.open(detail ? decodeURIComponent(detail) : undefined);

@@ -2,7 +2,7 @@
 //   NODE=http://127.0.0.1:9090 ui/test/run     CHROMIUM: the browser, if it is not at /usr/bin/chromium
 import assert from "node:assert/strict";
 import { after, afterEach, before, beforeEach } from "node:test";
-import { chromium } from "playwright-core";
+import { launch } from "./chromium.mjs";
 
 export const node = process.env.NODE ?? "http://127.0.0.1:9090";
 const MANY = 10_000;
@@ -13,10 +13,7 @@ let troubles;
 
 before(async () => {
   await write();
-  browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
-    args: ["--disable-gpu", "--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-first-run"],
-  });
+  browser = await launch();
 });
 
 after(() => browser?.close());

@@ -19,7 +19,7 @@ export function families(): Promise<Families> {
 }
 
 async function load(): Promise<Families> {
-  const told = await askData<Record<string, Family[]>>("metadata");
+  const told = await askData<Record<string, Family[]>>("metadata", { consistency: "stale" });
   return new Map(Object.entries(told).map(([name, [family]]) => [name, family]));
 }
 

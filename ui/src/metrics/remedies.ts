@@ -2,39 +2,33 @@ import { askChoice } from "../chooser";
 import { values } from "../lib/api";
 import { h, put } from "../lib/dom";
 import { many } from "../lib/format";
-import { seriesText } from "../lib/labels";
 import { tenant } from "../lib/tenant";
-
-/** A sender chooses a metric's name, so it must not end the quotes of a command that gets pasted. */
-const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
-
-const literal = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-
-/** The relabeling rule and the selector for a metric. In a cluster with tenants, both reach only the owner's series. */
-export function reach(name: string, label: string, owner: string): { rule: string; selector: string } {
-  const sources = label ? `${JSON.stringify(label)}, __name__` : "__name__";
-  const regex = JSON.stringify(literal(label ? `${owner};${name}` : name));
-  const ofOwner = label && `, ${seriesText({ [label]: owner }).slice(1, -1)}`;
-  return {
-    rule: `- {source_labels: [${sources}], regex: ${regex}, action: drop}`,
-    selector: `{__name__=${JSON.stringify(name)}${ofOwner}}`,
-  };
-}
+import { deleteCommand, dropCommand, selector } from "./commands";
+import { STALE } from "./inventory";
 
 function commands(name: string, label: string, owner: string): HTMLElement[] {
-  const { rule, selector } = reach(name, label, owner);
+  const target = { name, label, owner };
+  const cluster = location.origin + location.pathname.replace(/\/[^/]*$/, "");
+  const needsLogin = location.protocol === "https:";
   return [
-    h("p", {}, "Drop it on arrival. This replaces the setting, so add the rules that it has now:"),
-    h("pre", {}, `raft-tsdb settings ${quoted(`receive_relabel_configs=${rule}`)}`),
+    h("p", {}, "Drop it on arrival. This adds one relabeling rule to those that exist:"),
+    h("pre", {}, dropCommand(target, cluster)),
     h("p", {}, "Then delete what is stored. The command shows it, and asks:"),
-    h("pre", {}, `raft-tsdb delete ${quoted(selector)}`),
+    h("pre", {}, deleteCommand(target, cluster)),
+    h(
+      "p",
+      { class: "quiet" },
+      needsLogin && "Both need an administrator's secret and the CA, as admin.env sets them. ",
+      "To accept the metric again, repeat the first with remove in place of add.",
+    ),
   ];
 }
 
 /** Many teams have a metric of the same name, and it explodes for one: the largest is offered first. */
 async function ofOneOwner(name: string, label: string): Promise<HTMLElement[]> {
-  const query = `sort_desc(count by (${JSON.stringify(label)}) (${reach(name, "", "").selector}))`;
-  const owners = await values(query, { consistency: "stale" }).catch(() => []);
+  const query = `sort_desc(count by (${JSON.stringify(label)}) (${selector({ name, label: "", owner: "" })}))`;
+  const found = await values(query, STALE).catch(() => []);
+  const owners = found.map(({ metric, value }) => ({ owner: Object.values(metric)[0] ?? "", series: value }));
   if (owners.length === 0)
     return [h("p", {}, "First choose the tenant at the top of the page, so that the others keep this metric.")];
   const shown = h("div");
@@ -42,8 +36,8 @@ async function ofOneOwner(name: string, label: string): Promise<HTMLElement[]> {
   const select = h(
     "select",
     { onchange: show },
-    ...owners.map(({ metric, value }) =>
-      h("option", { value: metric[label] ?? "" }, `${metric[label] ?? "no tenant"} (${many(value, "series", "series")})`),
+    ...owners.map(({ owner, series }) =>
+      h("option", { value: owner }, `${owner || "no tenant"} (${many(series, "series", "series")})`),
     ),
   );
   show();
