@@ -10,6 +10,8 @@ export interface Choice {
   tenants: string[];
   /** Empty if the cluster has no users. */
   user?: string;
+  /** As `NAME=VALUE`, if the user is restricted to a label that is no tenant's. */
+  userLabel?: string;
 }
 
 const ANY = "*";

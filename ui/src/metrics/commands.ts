@@ -1,9 +1,9 @@
 /** The commands that get rid of a metric. A sender chooses its name, and an administrator pastes it into a shell. */
 
-/** A metric, and in a cluster with tenants its owner, so that the others keep theirs of the same name. */
+/** A metric, and its owner if the series have several, so that the others keep theirs of the same name. */
 export interface Target {
   name: string;
-  /** The setting tenant_label; empty if the cluster has no tenants. */
+  /** The label that tells the owners apart; empty if there is none. */
   label: string;
   /** Empty for the series of no tenant. */
   owner: string;

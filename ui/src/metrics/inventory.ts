@@ -69,12 +69,13 @@ const COMPARED_MAX = 200_000; // series that are counted anew to find what has g
 const HOUR = 3600;
 
 export async function inventory(): Promise<Inventory> {
-  const [names, reads, cardinality, known] = await Promise.all([
-    ask<{ data: string[]; warnings?: string[] }>("label/__name__/values", { limit: METRICS_MAX, ...STALE }),
-    ask<Reads>("cluster/metrics", { limit: METRICS_MAX, ...STALE }).catch((failure: Error) => failure),
+  const [reads, cardinality, known] = await Promise.all([
+    ask<Reads>("cluster/metrics", { limit: METRICS_MAX }).catch((failure: Error) => failure),
     tenant ? null : askData<Cardinality>("status/tsdb", { limit: GREATEST, ...STALE }).catch(() => null),
     families().catch((): Families => new Map()),
   ]);
+  // The names come last, or a metric that is born in between would seem to be deleted.
+  const names = await ask<{ data: string[]; warnings?: string[] }>("label/__name__/values", { limit: METRICS_MAX, ...STALE });
   const uses = new Map(reads instanceof Error ? [] : reads.metrics.map((use) => [use.name, use]));
   const isCounted = !(reads instanceof Error) && reads.omitted === 0;
   const readable = new Set(names.data);

@@ -26,8 +26,8 @@ export function coverage({ reads, metrics }: Inventory): HTMLElement {
   const series = unread.reduce((sum, each) => sum + (each.series ?? 0), 0);
   const found =
     unread.length === 0
-      ? "Every metric was read."
-      : `Nobody read ${many(unread.length, "metric")} with ${many(series, "series", "series")}.`;
+      ? "Every listed metric with active series was read."
+      : `Nobody read ${reads.omitted > 0 ? "at least " : ""}${many(unread.length, "metric")} with ${many(series, "series", "series")}.`;
   const isShort = unread.length > 0 && Date.now() - reads.knownSinceMs < SHORT_RECORD_MS;
   return h(
     "p",

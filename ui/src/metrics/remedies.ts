@@ -1,8 +1,9 @@
 import { askChoice } from "../chooser";
-import { values } from "../lib/api";
+import { askData, values } from "../lib/api";
 import { h, put } from "../lib/dom";
 import { many } from "../lib/format";
 import { tenant } from "../lib/tenant";
+import type { Group } from "../rules/groups";
 import { deleteCommand, dropCommand, selector } from "./commands";
 import { STALE } from "./inventory";
 
@@ -11,7 +12,7 @@ function commands(name: string, label: string, owner: string): HTMLElement[] {
   const cluster = location.origin + location.pathname.replace(/\/[^/]*$/, "");
   const needsLogin = location.protocol === "https:";
   return [
-    h("p", {}, "Drop it on arrival. This adds one relabeling rule to those that exist:"),
+    h("p", {}, "Drop what senders write of it. This adds one relabeling rule to those that exist:"),
     h("pre", {}, dropCommand(target, cluster)),
     h("p", {}, "Then delete what is stored. The command shows it, and asks:"),
     h("pre", {}, deleteCommand(target, cluster)),
@@ -44,16 +45,30 @@ async function ofOneOwner(name: string, label: string): Promise<HTMLElement[]> {
   return [h("p", {}, h("label", {}, "Only for ", select)), shown];
 }
 
+/** Relabeling does not apply to the results of rules, so dropping them would do nothing. */
+async function recorders(name: string): Promise<HTMLElement[]> {
+  const asking = askData<{ groups: Group[] }>("rules", { type: "record", "rule_name[]": name, ...STALE });
+  const { groups } = await asking.catch(() => ({ groups: [] }));
+  return groups
+    .filter(({ rules }) => rules.length > 0)
+    .map(({ file, name: group }) =>
+      h("p", { class: "warning" }, `A recording rule of ${file} / ${group} writes it. Remove that rule to stop it.`),
+    );
+}
+
+/** The commands reach no more series than this page shows. */
+async function forThisUser(name: string): Promise<HTMLElement[]> {
+  const choice = await askChoice();
+  if (!choice) return [h("p", { class: "bad" }, "This node can't tell whether the cluster has tenants. Load the page again.")];
+  const own = /^([^=]+)=(.*)$/s.exec(choice.userLabel ?? "");
+  if (own) return commands(name, own[1], own[2]);
+  return choice.label && !tenant ? ofOneOwner(name, choice.label) : commands(name, choice.label, tenant);
+}
+
 /** The commands that stop and delete a metric. */
 export function remedies(name: string): HTMLElement {
   const body = h("div");
-  const fill = async (): Promise<void> => {
-    const label = (await askChoice())?.label;
-    if (label === undefined)
-      put(body, h("p", { class: "bad" }, "This node can't tell whether the cluster has tenants. Load the page again."));
-    else if (label && !tenant) put(body, ...(await ofOneOwner(name, label)));
-    else put(body, ...commands(name, label, tenant));
-  };
+  const fill = async () => put(body, ...(await Promise.all([recorders(name), forThisUser(name)])).flat());
   const details = h("details", { class: "remedies" }, h("summary", {}, "Stop or delete it"), body);
   details.addEventListener("toggle", fill, { once: true });
   return details;

@@ -103,7 +103,7 @@ export function create(host: HTMLElement, options: Options): Editor {
         const path = String(input);
         if (path.endsWith("/metadata")) return Response.json({ status: "success", data: await known(options) });
         const headers = { ...Object.fromEntries(new Headers(init?.headers)), ...tenantHeader };
-        return fetch(`${path}${path.includes("?") ? "&" : "?"}consistency=stale`, { ...init, headers });
+        return fetch(`${path}${path.includes("?") ? "&" : "?"}consistency=stale&lookup=true`, { ...init, headers });
       },
     },
     maxMetricsMetadata: 50_000,

@@ -56,6 +56,20 @@ test("a metric has its remedies, which add one rule to this cluster", async () =
   await see(`raft-tsdb delete --url '${node}' '{__name__="it'\\''s"}'`);
 });
 
+test("the remedies of a recorded metric name its rule", async () => {
+  const rules = `${node}/config/v1/rules/recorded`;
+  const body = "groups: [{name: sums, rules: [{record: job_sum, expr: vector(1)}]}]";
+  assert.equal((await fetch(rules, { method: "PUT", body })).status, 202);
+  try {
+    await until("the rule", async () => (await (await fetch(`${node}/api/v1/rules`)).text()).includes("job_sum"));
+    await open("/#metrics/job_sum");
+    await page.getByText("Stop or delete it").click();
+    await see("A recording rule of recorded / sums writes it.");
+  } finally {
+    await fetch(rules, { method: "DELETE" });
+  }
+});
+
 test("a metric is unread until a query reads it, however often the page looks at it", async () => {
   const name = `idle_${Date.now()}`;
   await write([`${name} 1`]);

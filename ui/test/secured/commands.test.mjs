@@ -6,6 +6,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { launch } from "../chromium.mjs";
 
 const { NODE: node, CLUSTER: cluster } = process.env;
@@ -24,10 +25,7 @@ let page;
 
 before(async () => {
   browser = await launch();
-  // The browser does not know the cluster's CA, as at a user's first visit.
-  const context = await browser.newContext({ httpCredentials: { username: "admin", password: secret }, ignoreHTTPSErrors: true });
-  context.setDefaultTimeout(60_000);
-  page = await context.newPage();
+  await signIn("admin", secret);
   await api("cluster/settings", { method: "POST", body: new URLSearchParams({ receive_relabel_configs: EXISTING_RULES }) });
 });
 
@@ -35,6 +33,13 @@ after(async () => {
   await browser?.close();
   rmSync(folder, { recursive: true });
 });
+
+async function signIn(username, password) {
+  // The browser does not know the cluster's CA, as at a user's first visit.
+  const context = await browser.newContext({ httpCredentials: { username, password }, ignoreHTTPSErrors: true });
+  context.setDefaultTimeout(60_000);
+  page = await context.newPage();
+}
 
 /** Repeats the request while it gets 503, as a sender does. A write may get that right after a change of the rules. */
 async function api(path, { headers, ...options } = {}) {
@@ -104,6 +109,31 @@ test("the commands drop and delete one metric, and leave the other metrics, rule
   paste(drop.replace(" add ", " remove "));
   await write([...DOOMED, "debug_things"]);
   assert.deepEqual(await names(), [...SPARED, "fresh", DOOMED[0]].sort());
+});
+
+test("the commands on the page of a user with a label reach only that user's series", async () => {
+  const secrets = { a: "a".repeat(43), b: "b".repeat(43) };
+  for (const [name, own] of Object.entries(secrets)) {
+    paste(`echo ${own} | raft-tsdb user ${name} --may read,send --label floor=${name} --secret-file - --users "$CLUSTER"`);
+  }
+  const asUser = (own) => ({ Authorization: `Bearer ${own}` });
+  for (const end = Date.now() + 60_000; !(await fetch(`${node}/api/v1/labels`, { headers: asUser(secrets.b) })).ok;) {
+    assert.ok(Date.now() < end, "the node loads its new users");
+    await setTimeout(500);
+  }
+  const writeAll = () => Promise.all(Object.values(secrets).map((own) => write(["visits"], asUser(own))));
+  await writeAll();
+
+  await signIn("a", secrets.a);
+  for (const command of await offered("visits")) paste(command);
+  await page.getByText("Signed in as a").waitFor();
+  await signIn("admin", secret);
+
+  await writeAll();
+  assert.deepEqual(
+    (await stored()).flatMap(({ metric }) => metric.floor ?? []),
+    ["b"],
+  );
 });
 
 test("with tenants, the commands reach the metric of one owner", async () => {

@@ -382,6 +382,8 @@ final class IncidentCommandsTest {
     assertThat(red.metrics())
         .extracting(each -> each.name() + " " + each.series() + " " + each.unread())
         .containsExactly("idle 2 true", "matched 1 false", "named 1 false");
+    assertThat(cluster.ran("delete", "--dry-run", "idle")).contains("2 series");
+    assertThat(cluster.ran("metrics", "--unread", "--start", "30d ago")).contains("after --start");
     assertThat(metricsOf("blue").metrics()).hasSize(2).allMatch(MetricReport.Metric::unread);
     assertThat(cluster.ran("metrics", "--unread"))
         .containsPattern("idle +2 +unread")

@@ -122,7 +122,10 @@ public final class MetricsCommand implements Callable<Integer>, ClusterOptions.A
   private void printSince(long sinceMs) {
     Instant since = Instant.ofEpochMilli(sinceMs).truncatedTo(ChronoUnit.SECONDS);
     console.say("All reads are known since " + since + ", " + ago(sinceMs) + ".");
-    if (age(sinceMs).compareTo(TELLING) < 0) {
+    if (start != null && sinceMs > start.toEpochMilli()) {
+      console.say(
+          "warning: that is after --start, so a metric that was read in between may look unused");
+    } else if (age(sinceMs).compareTo(TELLING) < 0) {
       console.say(
           "warning: that is less than a week, so a metric that is seldom read may look unused");
     }

@@ -165,6 +165,7 @@ public final class OverviewCommand implements Callable<Integer> {
         cluster
             .client()
             .request("GET", "/api/v1/labels")
+            .with("lookup", true)
             .with(
                 "match[]",
                 Printer.selector(

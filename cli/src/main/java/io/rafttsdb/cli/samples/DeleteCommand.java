@@ -141,6 +141,7 @@ public final class DeleteCommand implements Callable<Integer>, ClusterOptions.Ac
       throws IOException, InterruptedException {
     return JsonRecords.read(
             selected("GET", "/api/v1/series", from, to)
+                .with("lookup", true)
                 .with("limit", limit)
                 .sendWithRetries(client),
             Found.class)

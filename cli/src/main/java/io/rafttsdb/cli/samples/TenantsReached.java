@@ -133,6 +133,7 @@ record TenantsReached(
     return cluster
         .request("GET", path)
         .with("match[]", matching)
+        .with("lookup", true)
         .with("start", start)
         .with("end", end);
   }

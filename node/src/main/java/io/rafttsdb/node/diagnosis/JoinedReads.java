@@ -1,6 +1,7 @@
 package io.rafttsdb.node.diagnosis;
 
 import io.rafttsdb.node.usage.LastRead;
+import io.rafttsdb.node.usage.MetricReads;
 import io.rafttsdb.node.usage.MetricReport;
 import io.rafttsdb.node.usage.MetricReport.Metric;
 import io.rafttsdb.raft.Member;
@@ -77,7 +78,12 @@ final class JoinedReads {
             .reduce(LastRead::orLater)
             .orElse(null);
     return last == null
-        ? new Metric(name, series, null, null, missing.isEmpty())
+        ? new Metric(
+            name,
+            series,
+            null,
+            null,
+            missing.isEmpty() && name.length() <= MetricReads.KEY_CHARS_MAX)
         : new Metric(
             name,
             series,

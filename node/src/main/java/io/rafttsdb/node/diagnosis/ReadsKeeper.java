@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -99,7 +100,16 @@ public final class ReadsKeeper {
 
   private void resolve(String viewer, Deadline deadline) throws ApiError, InterruptedException {
     for (MetricReads.Unresolved each : reads.unresolvedFor(viewer)) {
-      lookups.names(each.selector(), each.scope(), deadline, names -> reads.resolved(each, names));
+      Consumer<List<String>> note = names -> reads.resolved(each, names);
+      try {
+        lookups.names(each.selector(), each.scope(), deadline, note);
+      } catch (ApiError e) {
+        if (e.type() != ApiError.Type.EXECUTION) {
+          throw e;
+        }
+        // It exceeds a limit, and would block the report for good, so it has read everything.
+        lookups.names(MetricLookups.ALL, each.scope(), deadline, note);
+      }
     }
   }
 

@@ -11,6 +11,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.Reads.Read;
 import io.rafttsdb.node.read.FindExemplars;
 import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.usage.ReadSelectors;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
@@ -53,6 +54,13 @@ record LookupEndpoints(PromQl engine, Reads reads) {
             "/api/v1/query_exemplars", Access.READ_OWN, PrometheusApi.handler(this::exemplars));
   }
 
+  private enum Purpose {
+    /** It reads the metrics that it names, since a dashboard's variable may depend on them. */
+    LABELS,
+    /** It only searches for metrics, as an editor does, and so reads none. */
+    METRIC_NAMES
+  }
+
   @FunctionalInterface
   private interface Lookup<T> {
     List<T> in(Read read, List<Selection> selections) throws ApiError, InterruptedException;
@@ -70,6 +78,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     int limit = new ReadParameters(request).limit();
     return answer(
         request,
+        Purpose.LABELS,
         (read, selections) -> read.call(() -> series(read, selections, limit)),
         (json, all) -> json.array(all, json::labels));
   }
@@ -154,7 +163,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
   }
 
   private HttpReply labels(HttpRequest request) throws ApiError, InterruptedException {
-    return strings(request, ShardedStorage::labelNames);
+    return strings(request, Purpose.LABELS, ShardedStorage::labelNames);
   }
 
   private HttpReply values(HttpRequest request) throws ApiError, InterruptedException {
@@ -163,7 +172,9 @@ record LookupEndpoints(PromQl engine, Reads reads) {
       throw ApiError.badData("invalid label name: " + Quoting.quote(name));
     }
     return strings(
-        request, (storage, selections, budget) -> storage.labelValues(name, selections, budget));
+        request,
+        name.equals(Labels.METRIC_NAME) ? Purpose.METRIC_NAMES : Purpose.LABELS,
+        (storage, selections, budget) -> storage.labelValues(name, selections, budget));
   }
 
   HttpReply allValues(
@@ -182,10 +193,12 @@ record LookupEndpoints(PromQl engine, Reads reads) {
             });
   }
 
-  private HttpReply strings(HttpRequest request, ShardedStorage.StringLookup lookup)
+  private HttpReply strings(
+      HttpRequest request, Purpose purpose, ShardedStorage.StringLookup lookup)
       throws ApiError, InterruptedException {
     return answer(
         request,
+        purpose,
         (read, selections) -> read.lookUp(budget -> lookup.in(read.storage(), selections, budget)),
         JsonOutput::strings);
   }
@@ -195,7 +208,8 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     return limit == Selection.UNLIMITED ? selections : Selection.limited(selections, limit + 1);
   }
 
-  private <T> HttpReply answer(HttpRequest request, Lookup<T> lookup, ListWriter<T> writer)
+  private <T> HttpReply answer(
+      HttpRequest request, Purpose purpose, Lookup<T> lookup, ListWriter<T> writer)
       throws ApiError, InterruptedException {
     ReadParameters parameters = new ReadParameters(request);
     int limit = parameters.limit();
@@ -207,6 +221,9 @@ record LookupEndpoints(PromQl engine, Reads reads) {
         parameters.demand(),
         budget -> {
           List<List<Matcher>> matcherSets = parameters.matcherSets(engine, budget);
+          if (purpose == Purpose.LABELS) {
+            reads.note(request, matcherSets.stream().filter(ReadSelectors::isByName).toList());
+          }
           return read -> {
             List<T> found = List.of();
             List<String> warnings = new ArrayList<>();

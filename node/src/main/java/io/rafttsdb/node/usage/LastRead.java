@@ -6,7 +6,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 public record LastRead(long timeMs, Reader by) {
 
   public enum Reader {
-    /** Any request for samples or exemplars, also federation and remote read. */
+    /** Any client's request, also federation, remote read and a lookup of labels. */
     @JsonProperty("query")
     QUERY,
     @JsonProperty("rule")

@@ -30,6 +30,12 @@ public final class MetricReads {
   /** The limit with a large heap. One scope may take half of any limit. */
   public static final int BYTES_MAX = 32 << 20;
 
+  /**
+   * The longest name or selector that is recorded. They are keys in JSON, where a reader takes
+   * 50,000 bytes. A metric with a longer name is never called unread.
+   */
+  public static final int KEY_CHARS_MAX = 12_000;
+
   private static final int HEAP_SHARE = 64;
 
   /** An entry of a map with its {@link LastRead}, without the characters of the key. */
@@ -110,6 +116,9 @@ public final class MetricReads {
   }
 
   private void put(String label, Kind kind, String key, LastRead read) {
+    if (key.length() > KEY_CHARS_MAX) {
+      return;
+    }
     Scope scope = scopes.get(label);
     if (scope == null || !update(scope.of(kind), key, read)) {
       add(label, kind, key, read);

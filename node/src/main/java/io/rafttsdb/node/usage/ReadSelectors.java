@@ -6,10 +6,9 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Decides which metrics the matchers of a selector read. In doubt, it is more of them. */
-final class ReadSelectors {
+public final class ReadSelectors {
 
   /** A longer list of names is noted as one selector, so that one query can't fill the record. */
   private static final int NAMES_MAX = 100;
@@ -34,18 +33,31 @@ final class ReadSelectors {
 
   /**
    * The selector by which to look up the names. If it chooses names, its other labels are left out,
-   * because an alert on {@code code="500"} needs its metric even while no series has that code.
+   * because an alert on {@code code="500"} needs its metric even while no series has that code. So
+   * is a matcher that would make the text too long for the record.
    */
   static String text(List<Matcher> matchers) {
-    boolean isByName = matchers.stream().anyMatch(ReadSelectors::choosesNames);
-    return matchers.stream()
-        .filter(each -> !isByName || each.name().equals(Labels.METRIC_NAME))
-        .map(each ->
+    boolean isByName = isByName(matchers);
+    String end = HAS_NAME + "}";
+    StringBuilder text = new StringBuilder("{");
+    for (Matcher each : matchers) {
+      if (!isByName || each.name().equals(Labels.METRIC_NAME)) {
+        String part =
             Quoting.labelName(each.name())
                 + each.type().symbol()
                 + Quoting.quote(each.value())
-                + ",")
-        .collect(Collectors.joining("", "{", HAS_NAME + "}"));
+                + ",";
+        if (text.length() + part.length() + end.length() <= MetricReads.KEY_CHARS_MAX) {
+          text.append(part);
+        }
+      }
+    }
+    return text + end;
+  }
+
+  /** Whether the selector chooses its metrics by their names. */
+  public static boolean isByName(List<Matcher> matchers) {
+    return matchers.stream().anyMatch(ReadSelectors::choosesNames);
   }
 
   private static boolean choosesNames(Matcher matcher) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.node.diagnosis.JoinedReads.Listed;
 import io.rafttsdb.node.usage.LastRead;
 import io.rafttsdb.node.usage.LastRead.Reader;
+import io.rafttsdb.node.usage.MetricReads;
 import io.rafttsdb.node.usage.MetricReport;
 import io.rafttsdb.node.usage.MetricReport.Metric;
 import java.util.List;
@@ -54,6 +55,13 @@ final class JoinedReadsTest {
     assertLacks("n1", report(FIRST, new NodeReads("n1-a", MEMBERS, null, Map.of())));
     assertLacks("n1", report(FIRST, new NodeReads("n1-b", MEMBERS, 1L, Map.of())));
     assertLacks("n2", report(FIRST, new NodeReads("n1-a", List.of("n2-a"), 1L, Map.of())));
+  }
+
+  @Test
+  void aNameThatIsTooLongToBeRecordedIsNeverUnread() {
+    Map<String, Long> series = Map.of("m".repeat(MetricReads.KEY_CHARS_MAX + 1), 1L);
+    JoinedReads reads = new JoinedReads(List.of(FIRST, SECOND), Long.MIN_VALUE, NOW_MS);
+    assertThat(reads.report(series, Listed.ALL, 9).metrics()).hasSize(1).noneMatch(Metric::unread);
   }
 
   private static void assertLacks(String node, MetricReport report) {

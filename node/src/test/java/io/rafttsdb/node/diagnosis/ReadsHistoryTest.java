@@ -65,6 +65,23 @@ final class ReadsHistoryTest {
   }
 
   @Test
+  void aLongNameOrSelectorDoesNotSpoilTheRecord() throws Exception {
+    Run first = firstRun();
+    String text = "\u20ac".repeat(60_000);
+    String query = "{__name__='%1$s'} + {job='node', instance='%1$s'}".formatted(text);
+    first.reads.note(
+        PromQl.selectors(new PromQl(QueryLimits.DEFAULT).parse(query)), null, LastRead.Reader.RULE);
+    first.history.close();
+
+    Run second = start(2);
+    assertThat(second.sinceMs()).isEqualTo(1);
+    assertThat(second.reads.knownTo("").metrics()).containsOnlyKeys("up");
+    assertThat(second.reads.unresolvedFor(""))
+        .extracting(MetricReads.Unresolved::selector)
+        .contains("{job=\"node\",__name__!=\"\"}");
+  }
+
+  @Test
   void aCleanRestartLosesNothing() throws Exception {
     Run first = firstRun();
     first.history.close();

@@ -77,9 +77,12 @@ final class NotedReadsTest {
       strings = {
         "/api/v1/query_trace?query=a",
         "/api/v1/query_exemplars?query=a",
-        "/federate?match%5B%5D=a"
+        "/federate?match%5B%5D=a",
+        "/api/v1/series?match%5B%5D=a",
+        "/api/v1/labels?match%5B%5D=a",
+        "/api/v1/label/job/values?match%5B%5D=a"
       })
-  void otherRequestsForSamplesAreReads(String path) throws Exception {
+  void otherRequestsThatNameAMetricAreReads(String path) throws Exception {
     get(path);
     assertThat(server.takeReads())
         .containsOnlyKeys("a")
@@ -90,14 +93,15 @@ final class NotedReadsTest {
   @ValueSource(
       strings = {
         "query?query=a&lookup=true",
-        "series?match%5B%5D=a",
-        "labels?match%5B%5D=a",
-        "label/job/values?match%5B%5D=a",
+        "series?match%5B%5D=a&lookup=true",
+        "label/job/values?match%5B%5D=%7Bjob%3D%22x%22%7D",
+        "label/__name__/values?match%5B%5D=a",
+        "labels",
         "metadata?metric=a",
         "format_query?query=a",
         "status/tsdb"
       })
-  void lookupsAreNoReads(String path) throws Exception {
+  void takingStockIsNoRead(String path) throws Exception {
     get("/api/v1/" + path);
     assertThat(server.takeReads()).isEmpty();
   }
