@@ -3,7 +3,7 @@
 import { askChoice, type Choice, offer } from "./chooser";
 import { ConfigurationView } from "./cluster/configuration";
 import { showStanding } from "./cluster/header";
-import { cluster, isBlank, leaderless } from "./cluster/state";
+import { cluster, FEW_NODES, isBlank, leaderless } from "./cluster/state";
 import { ClusterView } from "./cluster/view";
 import { overviewView } from "./diagnosis/overview";
 import { countProblems } from "./diagnosis/problems";
@@ -89,8 +89,10 @@ async function open(): Promise<void> {
   keepUpCount();
 }
 
+/** A count asks every node, so a large cluster gets one only each minute, and when its state changes. */
 function keepUpCount(): void {
-  if (!tenant && LIVE_VIEWS.includes(shown)) countProblems();
+  const isLarge = (state.value?.members.length ?? 0) > FEW_NODES;
+  if (!tenant && !isLarge && LIVE_VIEWS.includes(shown)) countProblems();
 }
 
 let standing = "";

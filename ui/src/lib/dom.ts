@@ -140,25 +140,3 @@ export function button(
 /** A region that scrolls sideways where it is too wide, also by keyboard. */
 export const scrolled = (name: string, ...children: Child[]): HTMLElement =>
   h("div", { class: "scrolled", role: "region", "aria-label": name, tabindex: 0 }, ...children);
-
-/** Rows that are made as one scrolls to them: ten thousand at once would stop the page. */
-export function growing(rows: number, make: (row: number) => Element, into: Element, atOnce = 100): void {
-  put(into);
-  let made = 0;
-  const more = () => {
-    const batch: Element[] = [];
-    for (const end = Math.min(rows, made + atOnce); made < end; made++) batch.push(make(made));
-    into.append(...batch);
-    if (made >= rows) return;
-    const watcher = new IntersectionObserver(
-      (entries) => {
-        if (!entries.some((entry) => entry.isIntersecting)) return;
-        watcher.disconnect();
-        more();
-      },
-      { rootMargin: "600px" },
-    );
-    watcher.observe(batch.at(-1)!);
-  };
-  more();
-}

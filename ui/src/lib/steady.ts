@@ -15,13 +15,15 @@ const NEIGHBORS = 10;
  * ended stay, struck out, and new ones come after them, until the first refresh after the user has left.
  */
 export function refresh(element: Element, ...children: Child[]): void {
+  const used = rowsInUse();
+  steadily(() => patchChildren(element, h("div", {}, ...children), (shown, wanted) => hold(used, shown, wanted)));
+}
+
+function rowsInUse(): Element[] {
   const pointed = [...document.querySelectorAll(`${ROW}:hover`)].at(-1);
   // After a click the focus is not visible, and must not hold a list that the pointer has left.
   const focused = document.querySelector(":focus-visible")?.closest(ROW);
-  const used = [pointed, focused].filter((row) => row instanceof Element);
-  keepingPlace(used.find(isInSight), () =>
-    patchChildren(element, h("div", {}, ...children), (shown, wanted) => hold(used, shown, wanted)),
-  );
+  return [pointed, focused].filter((row) => row instanceof Element);
 }
 
 function hold(used: Element[], shown: ChildNode[], wanted: ChildNode[]): ChildNode[] {
@@ -42,8 +44,9 @@ function isInSight(row: Element): boolean {
   return bottom > 0 && top < innerHeight;
 }
 
-/** Scrolls by as much as the row has moved. Where the page is too short for that, it is padded until the row is left. */
-function keepingPlace(row: Element | undefined, change: () => void): void {
+/** Makes a change, and scrolls by as much as the row in use has moved. A page that is too short for that is padded meanwhile. */
+export function steadily(change: () => void): void {
+  const row = rowsInUse().find(isInSight);
   const before = row?.getBoundingClientRect().top ?? 0;
   change();
   unpad();

@@ -3,6 +3,7 @@ import { askData } from "../lib/api";
 import { button, h, put, update } from "../lib/dom";
 import { clock, duration, many, time } from "../lib/format";
 import { icon } from "../lib/icons";
+import { steadily } from "../lib/steady";
 import { explain, troubleOf } from "../lib/trouble";
 import type { Answer } from "./answers";
 import { askInstant, askRange, type Consistency } from "./asker";
@@ -11,7 +12,6 @@ import { historyButton, remember } from "./history";
 import { Input } from "./input";
 import type { Question, Span } from "./link";
 import { Result } from "./result";
-import { steadily } from "./rows";
 import { gridOf, momentOf } from "./times";
 import { trace } from "./trace";
 

@@ -12,15 +12,6 @@ export function byNumber(a: number, b: number, isDown: boolean): number {
   return a === b ? 0 : a < b === isDown ? 1 : -1;
 }
 
-/** Makes a change, and scrolls by as much as it has moved the row under the pointer, as a new warning above it does. */
-export function steadily(change: () => void): void {
-  const row = document.querySelector(".answer tbody tr:hover");
-  const before = row?.getBoundingClientRect().top ?? 0;
-  change();
-  const moved = row?.isConnected ? row.getBoundingClientRect().top - before : 0;
-  if (moved !== 0) scrollBy(0, moved);
-}
-
 export class RowList<T extends { key: string }> {
   readonly element = h("tbody", { onpointerleave: () => this.listed !== this.wanted && !this.isSelected && this.settle() });
   private wanted: T[] = [];
