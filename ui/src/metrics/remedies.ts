@@ -4,26 +4,39 @@ import { h, put } from "../lib/dom";
 import { many } from "../lib/format";
 import { tenant } from "../lib/tenant";
 import type { Group } from "../rules/groups";
-import { deleteCommand, dropCommand, selector } from "./commands";
+import { deleteCommand, dropCommand, selector, type Target } from "./commands";
 import { STALE } from "./inventory";
+
+const cluster = (): string => location.origin + location.pathname.replace(/\/[^/]*$/, "");
+
+const deleting = (target: Target): HTMLElement[] => [
+  h("p", {}, "Then delete what is stored. The command shows it, and asks:"),
+  h("pre", {}, deleteCommand(target, cluster())),
+  h(
+    "p",
+    { class: "quiet", hidden: location.protocol !== "https:" },
+    "You need an administrator's secret and the CA, as admin.env sets them.",
+  ),
+];
 
 function commands(name: string, label: string, owner: string): HTMLElement[] {
   const target = { name, label, owner };
-  const cluster = location.origin + location.pathname.replace(/\/[^/]*$/, "");
-  const needsLogin = location.protocol === "https:";
   return [
-    h("p", {}, "Drop what senders write of it. This adds one relabeling rule to those that exist:"),
-    h("pre", {}, dropCommand(target, cluster)),
-    h("p", {}, "Then delete what is stored. The command shows it, and asks:"),
-    h("pre", {}, deleteCommand(target, cluster)),
     h(
       "p",
-      { class: "quiet" },
-      needsLogin && "Both need an administrator's secret and the CA, as admin.env sets them. ",
-      "To accept the metric again, repeat the first with remove in place of add.",
+      {},
+      "Drop what senders write of it. This adds one relabeling rule, and the same with remove for add takes it out again:",
     ),
+    h("pre", {}, dropCommand(target, cluster())),
+    ...deleting(target),
   ];
 }
+
+/** A user's label is set after the relabeling unless it is a tenant's, so any rule would drop the other users' series too. */
+const ofOneUser = (target: Target): HTMLElement[] => [
+  h("p", {}, "First stop it at its sender. A relabeling rule can't tell your series from those of other users."),
+  ...deleting(target),
+];
 
 /** Many teams have a metric of the same name, and it explodes for one: the largest is offered first. */
 async function ofOneOwner(name: string, label: string): Promise<HTMLElement[]> {
@@ -61,7 +74,7 @@ async function forThisUser(name: string): Promise<HTMLElement[]> {
   const choice = await askChoice();
   if (!choice) return [h("p", { class: "bad" }, "This node can't tell whether the cluster has tenants. Load the page again.")];
   const own = /^([^=]+)=(.*)$/s.exec(choice.userLabel ?? "");
-  if (own) return commands(name, own[1], own[2]);
+  if (own) return ofOneUser({ name, label: own[1], owner: own[2] });
   return choice.label && !tenant ? ofOneOwner(name, choice.label) : commands(name, choice.label, tenant);
 }
 

@@ -121,15 +121,15 @@ test("the commands on the page of a user with a label reach only that user's ser
     assert.ok(Date.now() < end, "the node loads its new users");
     await setTimeout(500);
   }
-  const writeAll = () => Promise.all(Object.values(secrets).map((own) => write(["visits"], asUser(own))));
-  await writeAll();
+  for (const own of Object.values(secrets)) await write(["visits"], asUser(own));
+  const earlier = await settings();
 
   await signIn("a", secrets.a);
   for (const command of await offered("visits")) paste(command);
   await page.getByText("Signed in as a").waitFor();
   await signIn("admin", secret);
 
-  await writeAll();
+  assert.deepEqual(await settings(), earlier);
   assert.deepEqual(
     (await stored()).flatMap(({ metric }) => metric.floor ?? []),
     ["b"],
