@@ -100,7 +100,9 @@ public final class HeadQuerier {
   }
 
   public LabelCounts labelCounts() {
-    return head.contents.index.counts(head.published().nextRef());
+    HeadState state = head.published();
+    return head.contents.index.countsOfLive(
+        state.nextRef(), state.stats().seriesCount(), head.contents.table::isLive);
   }
 
   public LabelTally countLabels(List<Matcher> matchers, BudgetScope budget) {

@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 import java.util.function.ObjLongConsumer;
+import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -198,6 +199,28 @@ public final class LabelIndex {
 
   /** Series counts per label, among the series below a ref. */
   public LabelCounts counts(long endRef) {
+    return counts(list -> refsOf(list, endRef).count());
+  }
+
+  /**
+   * Series counts per label, among the {@code liveCount} live series below a ref. While the index
+   * still has dropped ones, a count takes time in proportion to its series.
+   */
+  public LabelCounts countsOfLive(long endRef, long liveCount, LongPredicate isLive) {
+    if (refsOf(values(ALL).get(ALL), endRef).count() == liveCount) {
+      return counts(endRef);
+    }
+    return counts(list -> {
+      Refs refs = refsOf(list, endRef);
+      int live = 0;
+      for (int i = 0; i < refs.count(); i++) {
+        live += isLive.test(refs.get(i)) ? 1 : 0;
+      }
+      return live;
+    });
+  }
+
+  private LabelCounts counts(ToIntFunction<@Nullable PostingsList> countOf) {
     return new LabelCounts() {
       @Override
       public List<String> names() {
@@ -208,7 +231,7 @@ public final class LabelIndex {
       public void forEachValue(String name, ObjLongConsumer<String> visitor) {
         values(name)
             .forEach((value, list) -> {
-              int count = list.below(endRef).count();
+              int count = countOf.applyAsInt(list);
               if (count > 0) {
                 visitor.accept(value, count);
               }
@@ -217,7 +240,7 @@ public final class LabelIndex {
 
       @Override
       public long seriesOf(String name, String value) {
-        return refsOf(values(name).get(value), endRef).count();
+        return countOf.applyAsInt(values(name).get(value));
       }
 
       @Override

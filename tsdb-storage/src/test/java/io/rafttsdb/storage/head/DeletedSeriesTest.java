@@ -114,6 +114,22 @@ final class DeletedSeriesTest {
   }
 
   @Test
+  void theyAreNotCountedWhileTheIndexStillHasThem() {
+    Head head = head(ClusterVersions.LATE_SAMPLES, ChunkStore.MEMORY);
+    append(head, batch("kept", 3, 10 * RANGE_MS, 1));
+    append(head, batch("gone", 50_000, 10 * RANGE_MS, 1));
+
+    delete(head, "gone", Long.MIN_VALUE);
+
+    assertThat(head.contents.index.valueCount("id")).isGreaterThan(3);
+    var counts = new HeadQuerier(head).labelCounts();
+    Map<String, Long> seriesById = new TreeMap<>();
+    counts.forEachValue("id", seriesById::put);
+    assertThat(seriesById).isEqualTo(Map.of("0", 1L, "1", 1L, "2", 1L));
+    assertThat(counts.seriesOf("__name__", "gone")).isZero();
+  }
+
+  @Test
   void nothingOfThemStaysInMemoryWhetherTheirChunksWereFlushedOrQueued() throws IOException {
     Head head =
         head(ClusterVersions.LATE_SAMPLES, TestChunks.ON_DISK.store(directory.resolve("c")));
