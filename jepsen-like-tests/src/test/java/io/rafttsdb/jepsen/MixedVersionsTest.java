@@ -206,7 +206,9 @@ class MixedVersionsTest {
           assertThat(upgraded.request("GET", "/api/v1/status/cardinality?metric=" + METRIC).body())
               .contains("earlier release, and must be upgraded");
           assertThat(
-                  upgraded.request("POST", "/api/v1/cluster/relabeling?rule=action:+keep").body())
+                  upgraded
+                      .request("POST", "/api/v1/cluster/relabeling?rule=target_label:+a")
+                      .body())
               .contains("the leader runs an earlier release");
         });
   }

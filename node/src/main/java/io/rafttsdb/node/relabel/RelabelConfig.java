@@ -73,6 +73,12 @@ record RelabelConfig(
     };
   }
 
+  /** Whether it keeps or drops series whatever their labels are, as when a field is forgotten. */
+  boolean filtersBlindly() {
+    boolean isFilter = action.equalsIgnoreCase("drop") || action.equalsIgnoreCase("keep");
+    return isFilter && (sources.isEmpty() || regex.equals(REGEX_DEFAULT) || regex.equals(".*"));
+  }
+
   /** Reads each value as the text that was written. */
   static List<RelabelConfig> read(String yaml) {
     Node root = YamlTree.compose(yaml, RequestBudget.UNLIMITED);

@@ -57,6 +57,10 @@ public final class RuleList {
   /** Adds a rule at the end, where it sees the labels as they would be stored. */
   public RuleList with(String rule) {
     RelabelConfig added = read(rule);
+    if (added.filtersBlindly()) {
+      throw new IllegalArgumentException(
+          "the rule treats all series alike, and could drop every write: give it source_labels, and a regex for their values");
+    }
     List<RelabelConfig> wanted = new ArrayList<>(rules.configs());
     wanted.add(added);
     RuleList list = meaning(wanted, () -> ListText.appended(stored(), added.line()));

@@ -137,7 +137,10 @@ final class RuleListTest {
         "{action: drop | expected a rule in YAML",
         "{regexp: a} | unknown field regexp",
         "{action: dorp} | unknown action dorp",
-        "{regex: (, action: drop} | is invalid"
+        "{source_labels: [a], regex: (, action: drop} | is invalid",
+        "{source_labels: [__name__], action: drop} | all series alike",
+        "{source_labels: [job], regex: .*, action: Drop} | all series alike",
+        "{regex: clicks, action: keep} | all series alike"
       })
   void anInvalidRuleIsRefused(String rule, String reason) {
     assertThatThrownBy(() -> RuleList.of("- " + DROP).with(rule))
