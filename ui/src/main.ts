@@ -10,6 +10,7 @@ import { countProblems } from "./diagnosis/problems";
 import { queriesView } from "./diagnosis/queries";
 import { sendersView } from "./diagnosis/senders";
 import { tenantsView } from "./diagnosis/tenants";
+import { addressed } from "./lib/address";
 import { byId, put } from "./lib/dom";
 import { Latest } from "./lib/latest";
 import { unpad } from "./lib/steady";
@@ -71,7 +72,7 @@ const views = new Map<string, View>(
 let shown = "";
 
 async function open(): Promise<void> {
-  const [wanted, detail] = location.hash.slice(1).split("/");
+  const { view: wanted, detail } = addressed();
   const name = views.has(wanted) ? wanted : "query";
   const view = views.get(name)!;
   for (const link of document.querySelectorAll("nav a")) {
@@ -85,7 +86,7 @@ async function open(): Promise<void> {
     view.enter?.();
   }
   shown = name;
-  await view.open(detail ? decodeURIComponent(detail) : undefined);
+  await view.open(detail);
   keepUpCount();
 }
 

@@ -1,3 +1,4 @@
+import { addressed } from "../lib/address";
 import { h } from "../lib/dom";
 import { count, elapsed, short } from "../lib/format";
 import { listing } from "../lib/listing";
@@ -29,7 +30,7 @@ export interface Tenants {
 /** As in the alert. */
 const NEAR_LIMIT = 0.8;
 
-const chosen = (): string => decodeURIComponent(location.hash.split("/")[1] ?? "");
+const chosen = (): string => addressed().detail ?? "";
 
 export const tenantsView = (): ReportView<Tenants> =>
   new ReportView(() => `cluster/tenants?consistency=stale&tenant=${encodeURIComponent(chosen())}`, draw);

@@ -1,26 +1,13 @@
 /** One metric: what it is, which labels make its series so many, and how to get rid of it. */
-import { ask } from "../lib/api";
 import { button, h, put, update } from "../lib/dom";
 import { count, many } from "../lib/format";
 import { explain } from "../lib/trouble";
 import { bars } from "./bars";
+import { countLabels, type Label } from "./counts";
 import { usualQuery } from "./families";
-import { type Metric, STALE } from "./inventory";
+import type { Metric } from "./inventory";
 import { lastRead } from "./reads";
 import { remedies } from "./remedies";
-
-interface Label {
-  name: string;
-  values: number;
-  series: number;
-  largest: { value: string; series: number }[];
-}
-
-interface Counts {
-  data: { series: number; labels: Label[] };
-}
-
-const VALUES_SHOWN = 8;
 
 export class MetricDetails {
   readonly element = h("aside", { class: "detail", hidden: true, tabindex: -1, "aria-label": "Metric details" });
@@ -39,15 +26,16 @@ export class MetricDetails {
     this.close();
     this.counting = new AbortController();
     const { signal } = this.counting;
+    const counts = countLabels(name, signal);
     const labels = h("div", {}, h("p", { class: "quiet", role: "status" }, "Counting its labels…"));
     const title = h("div", { class: "title" }, h("h2", {}, name), h("a", { href: "#metrics" }, "Close"));
     this.about = h("div");
-    put(this.element, title, this.about, remedies(name), labels);
+    put(this.element, title, this.about, remedies(name, counts), labels);
     this.element.hidden = false;
     this.element.focus({ preventScroll: true });
     title.scrollIntoView({ block: "nearest" });
     try {
-      const { data } = await ask<Counts>("status/cardinality", { metric: name, limit: VALUES_SHOWN, ...STALE }, signal);
+      const data = await counts;
       put(labels, h("p", { class: "quiet" }, `${many(data.series, "series", "series")} in the Head`), ...data.labels.map(label));
     } catch (failure) {
       if (!signal.aborted) put(labels, explain(failure as Error));

@@ -101,7 +101,15 @@ export class MetricList {
         h("tbody", {}, ...found.slice(0, this.rowsShown).map((metric) => row(metric, metric.name === this.opened))),
       ),
       found.length === 0 &&
-        h("p", { class: "quiet" }, inventory.metrics.length === 0 ? "Nothing is stored yet." : "No metric matches."),
+        h(
+          "p",
+          { class: "quiet" },
+          inventory.metrics.length === 0
+            ? "Nothing is stored yet."
+            : this.isUnreadOnly
+              ? "No such metric is known to be unread."
+              : "No metric matches.",
+        ),
       found.length > this.rowsShown && h("p", {}, button("Show more", more)),
     );
   }

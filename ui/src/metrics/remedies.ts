@@ -1,10 +1,11 @@
 import { askChoice } from "../chooser";
-import { askData, values } from "../lib/api";
+import { askData } from "../lib/api";
 import { h, put } from "../lib/dom";
 import { many } from "../lib/format";
 import { tenant } from "../lib/tenant";
 import type { Group } from "../rules/groups";
-import { deleteCommand, dropCommand, selector, type Target } from "./commands";
+import { deleteCommand, dropCommand, type Target } from "./commands";
+import { type Counts, owners } from "./counts";
 import { STALE } from "./inventory";
 
 const cluster = (): string => location.origin + location.pathname.replace(/\/[^/]*$/, "");
@@ -38,23 +39,18 @@ const ofOneUser = (target: Target): HTMLElement[] => [
   ...deleting(target),
 ];
 
-/** Many teams have a metric of the same name, and it explodes for one: the largest is offered first. */
-async function ofOneOwner(name: string, label: string): Promise<HTMLElement[]> {
-  const query = `sort_desc(count by (${JSON.stringify(label)}) (${selector({ name, label: "", owner: "" })}))`;
-  const found = await values(query, STALE).catch(() => []);
-  const owners = found.map(({ metric, value }) => ({ owner: Object.values(metric)[0] ?? "", series: value }));
-  if (owners.length === 0)
+/** Many teams have a metric of the same name. None is chosen beforehand, since the largest may be innocent once another is gone. */
+function ofOneOwner(name: string, label: string, counts: Counts | null): HTMLElement[] {
+  const all = counts ? owners(counts, label) : [];
+  if (all.length === 0)
     return [h("p", {}, "First choose the tenant at the top of the page, so that the others keep this metric.")];
   const shown = h("div");
-  const show = () => put(shown, ...commands(name, label, select.value));
-  const select = h(
+  const select: HTMLSelectElement = h(
     "select",
-    { onchange: show },
-    ...owners.map(({ owner, series }) =>
-      h("option", { value: owner }, `${owner || "no tenant"} (${many(series, "series", "series")})`),
-    ),
+    { onchange: () => put(shown, ...commands(name, label, select.value)) },
+    h("option", { selected: true, disabled: true }, "Choose whose"),
+    ...all.map(({ value, series }) => h("option", { value }, `${value || "no tenant"} (${many(series, "series", "series")})`)),
   );
-  show();
   return [h("p", {}, h("label", {}, "Only for ", select)), shown];
 }
 
@@ -70,18 +66,20 @@ async function recorders(name: string): Promise<HTMLElement[]> {
 }
 
 /** The commands reach no more series than this page shows. */
-async function forThisUser(name: string): Promise<HTMLElement[]> {
+async function forThisUser(name: string, counts: Promise<Counts>): Promise<HTMLElement[]> {
   const choice = await askChoice();
   if (!choice) return [h("p", { class: "bad" }, "This node can't tell whether the cluster has tenants. Load the page again.")];
   const own = /^([^=]+)=(.*)$/s.exec(choice.userLabel ?? "");
   if (own) return ofOneUser({ name, label: own[1], owner: own[2] });
-  return choice.label && !tenant ? ofOneOwner(name, choice.label) : commands(name, choice.label, tenant);
+  return choice.label && !tenant
+    ? ofOneOwner(name, choice.label, await counts.catch(() => null))
+    : commands(name, choice.label, tenant);
 }
 
 /** The commands that stop and delete a metric. */
-export function remedies(name: string): HTMLElement {
+export function remedies(name: string, counts: Promise<Counts>): HTMLElement {
   const body = h("div");
-  const fill = async () => put(body, ...(await Promise.all([recorders(name), forThisUser(name)])).flat());
+  const fill = async () => put(body, ...(await Promise.all([recorders(name), forThisUser(name, counts)])).flat());
   const details = h("details", { class: "remedies" }, h("summary", {}, "Stop or delete it"), body);
   details.addEventListener("toggle", fill, { once: true });
   return details;

@@ -159,7 +159,14 @@ test("the chosen tenant stays in the address, and is in every request and in the
   await page.getByRole("link", { name: "Metrics", exact: true }).click();
   await page.getByRole("link", { name: "many_things" }).click();
   await page.getByText("Stop or delete it").click();
-  await see(`raft-tsdb delete '{__name__="many_things", team="shop"}'`);
+  await see(`raft-tsdb delete --url '${node}' '{__name__="many_things", team="shop"}'`);
   assert.deepEqual(new Set(asked.values()), new Set(["shop"]));
   assert.equal(await page.getByRole("link", { name: "Cluster" }).count(), 0);
+});
+
+test("a name in the address that can't be decoded is taken as it stands", async () => {
+  await open("/#metrics/%E0%A4%A");
+  await page.getByRole("heading", { name: "%E0%A4%A" }).waitFor();
+  await open("/#tenants/%E0%A4%A");
+  await see("This cluster has no tenants");
 });

@@ -85,7 +85,7 @@ test("a metric is unread until a query reads it, however often the page looks at
   await click("Graph");
   await until("its graph", async () => (await rows().count()) === 1);
   await page.getByRole("link", { name: "Metrics", exact: true }).click();
-  await see("No metric matches.");
+  await see("No such metric is known to be unread.");
   await click("Only unread");
   assert.match(await row(name).locator(".read").textContent(), /^\d+ [sm] ago$/);
 });

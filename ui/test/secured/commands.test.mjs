@@ -77,10 +77,11 @@ function paste(line) {
 }
 
 /** The text that a user gets by selecting each command. */
-async function offered(name, search = "") {
+async function offered(name, search = "", owner = undefined) {
   await page.goto("about:blank");
   await page.goto(`${node}/${search}#metrics/${encodeURIComponent(name)}`);
   await page.getByText("Stop or delete it").click();
+  if (owner !== undefined) await page.getByLabel("Only for").selectOption(owner);
   await page.locator(".remedies pre").first().waitFor();
   return page.locator(".remedies pre").evaluateAll((all) =>
     all.map((command) => {
@@ -151,9 +152,7 @@ test("with tenants, the commands reach the metric of one owner", async () => {
   await writeAll();
   assert.deepEqual(await owners(), ["a-b", "none"]);
 
-  await offered("orders");
-  await page.getByLabel("Only for").selectOption("");
-  for (const command of await page.locator(".remedies pre").allTextContents()) paste(command);
+  for (const command of await offered("orders", "", "")) paste(command);
   await writeAll();
   assert.deepEqual(await owners(), ["a-b"]);
 });

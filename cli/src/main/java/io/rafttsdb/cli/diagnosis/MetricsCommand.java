@@ -73,6 +73,9 @@ public final class MetricsCommand implements Callable<Integer>, ClusterOptions.A
     if (listed < 0) {
       throw cluster.usage("--limit: expected 0 or more");
     }
+    if (start != null && start.isAfter(clock.instant())) {
+      throw cluster.usage("--start: expected a time in the past, got " + start);
+    }
     MetricReport report =
         Shown.report(
             console,
