@@ -43,6 +43,8 @@ public record Overview(
   private static final long SAME_EVENT_MS = 30_000;
 
   /**
+   * Something that an operator should look at.
+   *
    * @param view the one of the page that shows more
    * @param tenants those whose own page has that view; null for the operator's
    */
