@@ -207,7 +207,7 @@ public final class LabelIndex {
    * still has dropped ones, a count takes time in proportion to its series.
    */
   public LabelCounts countsOfLive(long endRef, long liveCount, LongPredicate isLive) {
-    if (refsOf(values(ALL).get(ALL), endRef).count() == liveCount) {
+    if (refsOf(allSeries(), endRef).count() == liveCount) {
       return counts(endRef);
     }
     return counts(list -> {
@@ -252,6 +252,10 @@ public final class LabelIndex {
     };
   }
 
+  private @Nullable PostingsList allSeries() {
+    return names.getOrDefault(ALL, Map.of()).get(ALL);
+  }
+
   static Refs refsOf(@Nullable PostingsList list, long endRef) {
     return list == null ? Refs.NONE : list.below(endRef);
   }
@@ -294,7 +298,7 @@ public final class LabelIndex {
     return new PostingsSource<>() {
       @Override
       public Refs all() {
-        return charged(refsOf(names.getOrDefault(ALL, Map.of()).get(ALL), endRef));
+        return charged(refsOf(allSeries(), endRef));
       }
 
       @Override

@@ -1,11 +1,22 @@
 package io.rafttsdb.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.rafttsdb.storage.model.Labels;
 import org.junit.jupiter.api.Test;
 
 class LabelSpreadTest {
+  @Test
+  void seriesAreVisitedForACountOnlyWhileSomeAreDropped() {
+    LabelIndex index = new LabelIndex();
+    for (int ref = 1; ref <= 3; ref++) {
+      var _ = index.add(ref, Labels.of("id", "" + ref, "job", "a"));
+    }
+    assertThat(index.countsOfLive(4, 3, _ -> fail("visited")).seriesOf("job", "a")).isEqualTo(3);
+    assertThat(index.countsOfLive(4, 2, ref -> ref != 2).seriesOf("job", "a")).isEqualTo(2);
+  }
+
   @Test
   void followsAddedAndRemovedSeries() {
     LabelIndex index = new LabelIndex();
