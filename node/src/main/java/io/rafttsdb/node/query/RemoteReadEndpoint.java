@@ -12,6 +12,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.RemoteReadResponse.ChunkedReadStream;
 import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.node.read.ShardSeriesMerge;
+import io.rafttsdb.node.usage.ReadSelectors;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.model.Matcher;
@@ -48,17 +49,18 @@ record RemoteReadEndpoint(Reads reads) {
         budget -> {
           RemoteReadRequest asked = decoded(request.body(), budget);
           return read -> {
-            reads.note(request, selectorsOfSamples(request, asked, read));
+            reads.note(request, selectorsThatRead(request, asked, read));
             return answer(request, asked, read);
           };
         });
   }
 
-  private static List<List<Matcher>> selectorsOfSamples(
+  private static List<List<Matcher>> selectorsThatRead(
       HttpRequest request, RemoteReadRequest asked, Reads.Read read) {
     HaPairReads pair = HaPairReads.of(request, read.storage().settings());
     return asked.queries().stream()
-        .filter(query -> !query.labelsOnly())
+        .filter(
+            query -> !query.labelsOnly() || ReadSelectors.isByName(query.selection().matchers()))
         .map(query -> pair.withoutWidened(query.selection().matchers()))
         .toList();
   }

@@ -274,9 +274,9 @@ class RemoteReadTest {
 
   @ParameterizedTest
   @ValueSource(ints = {SAMPLES, CHUNKS})
-  void samplesCountAsAReadOfTheirMetricButLabelsDoNot(int type) throws Exception {
+  void bothSamplesAndLabelsCountAsAReadOfTheirMetric(int type) throws Exception {
     var _ = read(types(type), query("m", 0, 1, ""), query("other", 0, 1, "series"));
-    assertThat(server.takeReads()).containsOnlyKeys("m");
+    assertThat(server.takeReads()).containsOnlyKeys("m", "other");
   }
 
   /** No stored series has the first label, and PromQL could not spell the second. */
