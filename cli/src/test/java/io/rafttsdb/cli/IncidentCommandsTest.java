@@ -246,6 +246,10 @@ final class IncidentCommandsTest {
     cluster.ran("relabel", "remove", "2");
     cluster.ran("relabel", "remove", "1");
     assertThat(cluster.ran("relabel", "list")).contains("no relabeling rules");
+
+    cluster.ran("settings", "receive_relabel_configs= \n");
+    assertThat(cluster.ran("relabel", "add", rule)).contains("Added rule 1 of 1");
+    cluster.ran("relabel", "remove", rule);
   }
 
   @Test

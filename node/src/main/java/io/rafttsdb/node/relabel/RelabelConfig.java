@@ -1,6 +1,7 @@
 package io.rafttsdb.node.relabel;
 
 import io.rafttsdb.node.yaml.YamlTree;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -73,10 +74,17 @@ record RelabelConfig(
     };
   }
 
-  /** Whether it keeps or drops series whatever their labels are, as when a field is forgotten. */
+  /** Whether it drops series or labels whatever they are, as when a field is forgotten. */
   boolean filtersBlindly() {
-    boolean isFilter = action.equalsIgnoreCase("drop") || action.equalsIgnoreCase("keep");
-    return isFilter && (sources.isEmpty() || regex.equals(REGEX_DEFAULT) || regex.equals(".*"));
+    boolean takesAll = Set.of(REGEX_DEFAULT, ".*").contains(regex);
+    boolean takesAllNames = takesAll || Set.of("(.+)", ".+").contains(regex);
+    return switch (action.toLowerCase(Locale.ROOT)) {
+      case "drop", "keep" ->
+          sources.isEmpty()
+              || (sources.equals(List.of(Labels.METRIC_NAME)) ? takesAllNames : takesAll);
+      case "labeldrop" -> takesAllNames;
+      default -> false;
+    };
   }
 
   /** Reads each value as the text that was written. */

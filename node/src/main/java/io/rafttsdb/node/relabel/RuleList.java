@@ -59,7 +59,7 @@ public final class RuleList {
     RelabelConfig added = read(rule);
     if (added.filtersBlindly()) {
       throw new IllegalArgumentException(
-          "the rule treats all series alike, and could drop every write: give it source_labels, and a regex for their values");
+          "the rule treats all series alike, and could drop every write: give it a regex that matches only what you mean, and a drop or keep also its source_labels");
     }
     List<RelabelConfig> wanted = new ArrayList<>(rules.configs());
     wanted.add(added);

@@ -62,19 +62,19 @@ public record RelabelingEndpoint(
 
   private HttpReply list() throws InterruptedException {
     try {
-      return HttpReply.json(new RelabelingReport(present().lines()));
+      return HttpReply.json(new RelabelingReport(RuleList.of(present()).lines()));
     } catch (StoreUnavailable e) {
       return SettingsEndpoint.askAgain(String.valueOf(e.getMessage()));
     }
   }
 
   /** Even a leader asks the majority, or one that was deposed could report a rule that is gone. */
-  private RuleList present() throws StoreUnavailable, InterruptedException {
+  private String present() throws StoreUnavailable, InterruptedException {
     Settings present = table.confirmed(BARRIER_LIMIT).settings();
     if (present == null) {
       throw new StoreUnavailable("the cluster's settings are not initialized yet");
     }
-    return RuleList.of(present.get(RELABEL_CONFIGS));
+    return present.get(RELABEL_CONFIGS);
   }
 
   private HttpReply edit(HttpRequest request, Editor editor)
@@ -104,14 +104,15 @@ public record RelabelingEndpoint(
   private @Nullable HttpReply editHere(ShardReplica leader, HttpRequest request, Editor editor)
       throws IOException, InterruptedException {
     try {
-      RuleList before = present();
+      String stored = present();
+      RuleList before = RuleList.of(stored);
       Plan plan = editor.plan(before, request);
       if (plan.report.changed()) {
         HttpReply reply =
             settings.configure(
                 leader,
                 SettingsChange.of(RELABEL_CONFIGS, plan.rules.stored()),
-                now -> now.get(RELABEL_CONFIGS).equals(before.stored()));
+                now -> now.get(RELABEL_CONFIGS).equals(stored));
         if (reply == null || reply.status() != 200) {
           return reply;
         }

@@ -140,6 +140,8 @@ final class RuleListTest {
         "{source_labels: [a], regex: (, action: drop} | is invalid",
         "{source_labels: [__name__], action: drop} | all series alike",
         "{source_labels: [job], regex: .*, action: Drop} | all series alike",
+        "{source_labels: [__name__], regex: .+, action: drop} | all series alike",
+        "{action: labeldrop} | all series alike",
         "{regex: clicks, action: keep} | all series alike"
       })
   void anInvalidRuleIsRefused(String rule, String reason) {
