@@ -80,7 +80,9 @@ async function forThisUser(name: string, counts: Promise<Counts>): Promise<HTMLE
 export function remedies(name: string, counts: Promise<Counts>): HTMLElement {
   const body = h("div");
   const fill = async () => put(body, ...(await Promise.all([recorders(name), forThisUser(name, counts)])).flat());
-  const details = h("details", { class: "remedies" }, h("summary", {}, "Stop or delete it"), body);
+  const isOwn = name.startsWith("raft_tsdb_");
+  const own = isOwn && h("p", { class: "warning" }, "The nodes write this themselves. Their alerts and dashboard may need it.");
+  const details = h("details", { class: "remedies" }, h("summary", {}, "Stop or delete it"), own, body);
   details.addEventListener("toggle", fill, { once: true });
   return details;
 }

@@ -99,6 +99,7 @@ test("quantiles of a histogram with custom buckets are linear within a bucket", 
   assert.equal(page.quantile({ count: 10, sum: 50, buckets }, 0.5), 5.05);
   assert.equal(page.quantile({ count: 10, sum: 50, buckets }, 0.9), 10);
   assert.equal(page.quantile({ count: 6, sum: 30, buckets: [[1, 3, 6]] }, 0.5), 2);
+  assert.equal(page.quantile({ count: 6, sum: 1, buckets: [[0.1, 0.25, 6]] }, 0.5), 0.175);
 });
 
 test("quantiles of a native histogram lie in their buckets", () => {
