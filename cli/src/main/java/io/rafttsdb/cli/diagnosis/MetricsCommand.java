@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
     footer = {
       "  raft-tsdb metrics",
       "  raft-tsdb metrics --unread",
-      "  raft-tsdb metrics --unread --start '30d ago' --tenant shop"
+      "  raft-tsdb metrics --unread --start now-30d --tenant shop"
     },
     exitCodeList = {
       "0:the metrics were shown",
