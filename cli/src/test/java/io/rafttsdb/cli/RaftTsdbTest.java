@@ -8,6 +8,7 @@ import io.rafttsdb.testing.Integration;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,11 +52,20 @@ final class RaftTsdbTest {
 
     assertThat(examples).hasSizeGreaterThanOrEqualTo(10);
     for (String example : examples) {
-      List<String> words = List.of(example.split(" ", -1));
+      List<String> words = wordsOf(example);
       assertThat(words.getFirst()).isEqualTo("raft-tsdb");
       assertThat(Program.parse(words.subList(1, words.size())).commandSpec().qualifiedName() + " ")
           .startsWith("raft-tsdb " + words.get(1) + " ");
     }
+  }
+
+  /** As a shell divides a line, where single quotes hold a word together. */
+  private static List<String> wordsOf(String line) {
+    return Pattern.compile("(?:'[^']*'|[^ '])+")
+        .matcher(line)
+        .results()
+        .map(word -> word.group().replace("'", ""))
+        .toList();
   }
 
   @Test
