@@ -195,8 +195,7 @@ public final class TextInput {
       this.text =
           new InputStreamReader(
               in,
-              charset
-                  .newDecoder()
+              Utf32Decoder.orUsual(charset)
                   .onMalformedInput(CodingErrorAction.REPLACE)
                   .onUnmappableCharacter(CodingErrorAction.REPLACE)
                   .replaceWith(String.valueOf(Character.MIN_LOW_SURROGATE)));

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.Charset;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,14 @@ final class TextInputTest {
           .isInstanceOf(TextInput.WrongEncoding.class)
           .hasMessageContainingAll("UTF-16", "without a byte order mark");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"0000d800 00000062", "0000d800 0000dc00", "0000d800 ffffffff", "0000"})
+  void whatIsNoCharacterInUtf32IsRefused(String wrong) {
+    byte[] bytes = HexFormat.of().parseHex(("0000feff 0000000a " + wrong).replace(" ", ""));
+    assertThatThrownBy(() -> TextInput.read(bytes, _ -> {}))
+        .hasMessageStartingWith("line 2: expected UTF-32BE, found other bytes");
   }
 
   @ParameterizedTest
