@@ -1,5 +1,6 @@
 package io.rafttsdb.fuzz;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,7 +36,7 @@ final class FuzzTargetsTest {
   @ParameterizedTest
   @MethodSource("names")
   void nonsenseIsRefused(String name) throws Exception {
-    assertThat(Targets.create(name).run("\n{{ ? \"".getBytes(UTF_8))).isFalse();
+    assertThat(Targets.create(name).run("\n{{ ? \"\u00ff".getBytes(ISO_8859_1))).isFalse();
   }
 
   @Test

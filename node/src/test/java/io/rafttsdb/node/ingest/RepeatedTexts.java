@@ -69,6 +69,17 @@ public final class RepeatedTexts {
     assertThat(cache.bytes()).isGreaterThan(LabelCache.PAGE_BYTES);
   }
 
+  /** {@link CheckedWrite#transcode}, where a cache that is empty or full must change nothing. */
+  public static boolean check(byte[] text, Request request) throws Exception {
+    return CheckedWrite.transcode((messages, refusals) -> {
+      LabelCache cache = new LabelCache(1 << 20);
+      List<String> plain = outcome(request, text, new LabelCache(0));
+      assertThat(outcome(request, text, cache)).isEqualTo(plain);
+      assertThat(outcome(request, text, cache)).isEqualTo(plain);
+      request.transcode(text, cache, messages, refusals);
+    });
+  }
+
   private static List<String> outcome(Request request, byte[] text, LabelCache cache)
       throws Exception {
     List<String> outcome = new ArrayList<>();

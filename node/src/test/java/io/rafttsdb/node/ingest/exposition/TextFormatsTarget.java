@@ -2,7 +2,7 @@ package io.rafttsdb.node.ingest.exposition;
 
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.ingest.CheckedWrite;
-import io.rafttsdb.node.ingest.LabelCache;
+import io.rafttsdb.node.ingest.RepeatedTexts;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -22,15 +22,20 @@ public final class TextFormatsTarget implements FuzzTarget {
 
   private static boolean run(byte[] input, ExpositionFormat format, Map<String, String> extra)
       throws Exception {
-    return CheckedWrite.transcode((messages, refusals) -> {
-      try (InputStream text = TextInput.of(new ByteArrayInputStream(input), null)) {
-        new ImportEndpoint.Transcoder(format.unit(), NOW_MS, NOW_MS, extra, new LabelCache(1 << 20))
-            .transcode(
-                new ExpositionParser(text, format), messages, refusals, RequestBudget.UNLIMITED);
-      } catch (TextInput.UnreadableText e) {
-        refusals.addOne(String.valueOf(e.getMessage()));
-      }
-    });
+    return RepeatedTexts.check(
+        input,
+        (bytes, cache, messages, refusals) -> {
+          try (InputStream text = TextInput.of(new ByteArrayInputStream(bytes), null)) {
+            new ImportEndpoint.Transcoder(format.unit(), NOW_MS, NOW_MS, extra, cache)
+                .transcode(
+                    new ExpositionParser(text, format),
+                    messages,
+                    refusals,
+                    RequestBudget.UNLIMITED);
+          } catch (TextInput.UnreadableText e) {
+            refusals.addOne(String.valueOf(e.getMessage()));
+          }
+        });
   }
 
   @Override

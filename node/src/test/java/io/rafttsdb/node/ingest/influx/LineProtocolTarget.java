@@ -2,7 +2,7 @@ package io.rafttsdb.node.ingest.influx;
 
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.ingest.CheckedWrite;
-import io.rafttsdb.node.ingest.LabelCache;
+import io.rafttsdb.node.ingest.RepeatedTexts;
 import io.rafttsdb.node.ingest.influx.LineParser.Precision;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.List;
@@ -20,15 +20,12 @@ public final class LineProtocolTarget implements FuzzTarget {
 
   private static boolean run(byte[] input, Precision precision, String database) throws Exception {
     Destination destination = new Destination(database, "", "", "bucket");
-    return CheckedWrite.transcode((messages, refusals) ->
-        new PointWriter(
-                messages,
-                destination,
-                precision,
-                NOW_MS,
-                new LabelCache(1 << 20),
-                RequestBudget.UNLIMITED)
-            .write(input, refusals));
+    return RepeatedTexts.check(
+        input,
+        (text, cache, messages, refusals) ->
+            new PointWriter(
+                    messages, destination, precision, NOW_MS, cache, RequestBudget.UNLIMITED)
+                .write(text, refusals));
   }
 
   @Override

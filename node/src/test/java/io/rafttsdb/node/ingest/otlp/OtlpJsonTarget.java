@@ -76,6 +76,7 @@ public final class OtlpJsonTarget implements FuzzTarget {
                 "summary":{"dataPoints":[{"count":"3","sum":9,"quantileValues":[{"quantile":0.5,"value":"NaN"}]}]}
                 """)
             .map(metric -> REQUEST.replace("%s", metric))
+            .flatMap(request -> Stream.of(request, request + request.replace("a.b", "a.c")))
             .toArray(String[]::new));
   }
 
