@@ -5,7 +5,6 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Labels;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -78,21 +77,6 @@ final class Ledger {
   /** Number of samples in the requests that ended so. */
   long samplesOf(Class<? extends WriteOutcome> outcome) {
     return count(outcome) * seriesPerWriter;
-  }
-
-  /** The longest time in which no request began that was acknowledged, between two that were. */
-  Duration longestPause() {
-    long[] times =
-        all().stream()
-            .filter(entry -> entry.outcome() instanceof WriteOutcome.Acknowledged)
-            .mapToLong(Entry::timestampMs)
-            .sorted()
-            .toArray();
-    long longestMs = 0;
-    for (int i = 1; i < times.length; i++) {
-      longestMs = Math.max(longestMs, times[i] - times[i - 1]);
-    }
-    return Duration.ofMillis(longestMs);
   }
 
   /**

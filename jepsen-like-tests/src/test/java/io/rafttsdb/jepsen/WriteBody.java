@@ -66,10 +66,6 @@ final class WriteBody {
     return this;
   }
 
-  int seriesCount() {
-    return series;
-  }
-
   /** Sends it; nothing can be added then. */
   HttpResponse<String> send(HttpClient client, URI server)
       throws IOException, InterruptedException {

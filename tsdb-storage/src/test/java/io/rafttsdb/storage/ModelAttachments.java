@@ -83,9 +83,4 @@ final class ModelAttachments {
   int count() {
     return exemplars.size();
   }
-
-  /** Forgets the oldest. */
-  void dropOldest() {
-    exemplars.removeFirst();
-  }
 }

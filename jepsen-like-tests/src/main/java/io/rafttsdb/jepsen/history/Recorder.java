@@ -55,10 +55,6 @@ public final class Recorder implements AutoCloseable {
     return new History(operations);
   }
 
-  public synchronized int size() {
-    return operations.size();
-  }
-
   @Override
   public synchronized void close() throws IOException {
     file.close();

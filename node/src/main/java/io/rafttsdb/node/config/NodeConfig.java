@@ -72,8 +72,6 @@ public record NodeConfig(
   /** More voters gain nothing and slow down every write. */
   public static final int MEMBERS_MAX = 9;
 
-  public static final int LEADER_PRIORITY_DEFAULT = 1;
-
   private static final int LEADER_PRIORITY_MAX = 9;
 
   private static final Duration GROUP_COMMIT_WAIT_LIMIT = Duration.ofMillis(500);

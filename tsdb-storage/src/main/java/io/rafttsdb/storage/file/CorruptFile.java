@@ -11,13 +11,11 @@ import java.nio.file.Path;
 public sealed class CorruptFile extends IOException {
 
   private final transient Path path;
-  private final long offset;
 
   /** The offset is where the expected content should have been, in bytes. */
   public CorruptFile(Path path, long offset, String expected, String found) {
     super(path + " at offset " + offset + ": expected " + expected + ", found " + found);
     this.path = path;
-    this.offset = offset;
   }
 
   /** Rejects any format version but the known one. The offset is the version's, in bytes. */
@@ -33,10 +31,6 @@ public sealed class CorruptFile extends IOException {
 
   public Path path() {
     return path;
-  }
-
-  public long offset() {
-    return offset;
   }
 
   /** The file is intact, but only a newer release knows its format version. */

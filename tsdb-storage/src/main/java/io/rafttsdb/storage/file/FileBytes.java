@@ -83,13 +83,6 @@ public final class FileBytes {
     return bytes[at++] & 0xff;
   }
 
-  public int int32() throws CorruptFile {
-    require(Integer.BYTES, "a number");
-    int value = (int) INT.get(bytes, at);
-    at += Integer.BYTES;
-    return value;
-  }
-
   public long int64() throws CorruptFile {
     require(Long.BYTES, "a number");
     long value = (long) LONG.get(bytes, at);

@@ -131,16 +131,6 @@ public final class RegexLimits {
     var _ = size(expression);
   }
 
-  /**
-   * Like {@link #check(String)} for a label matcher, which may have very many alternatives. Returns
-   * false if they are compiled separately.
-   */
-  public static boolean checkAlternatives(String expression) {
-    List<String> alternatives = RegexAlternatives.split(expression);
-    long _ = matcherBytes(expression, alternatives);
-    return alternatives.size() == 1;
-  }
-
   /** Checks the expression of a label matcher, and estimates the memory of its compiled form. */
   public static long matcherBytes(String expression, List<String> alternatives) {
     if (alternatives.size() == 1) {

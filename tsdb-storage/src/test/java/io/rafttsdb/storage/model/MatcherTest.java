@@ -3,7 +3,9 @@ package io.rafttsdb.storage.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.regex.RegexAlternatives;
 import io.rafttsdb.storage.regex.RegexLimits;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -68,7 +70,7 @@ class MatcherTest {
         "\\x{2603} ☃ x",
       })
   void rareSyntaxMeansWhatItDoesInPrometheus(String expression, String matched, String other) {
-    boolean _ = RegexLimits.checkAlternatives(expression);
+    boolean _ = checkAlternatives(expression);
     Matcher matcher = new Matcher(Matcher.Type.REGEX, "x", expression);
     assertThat(matcher.matches(matched)).isTrue();
     assertThat(matched).startsWith(matcher.prefix());
@@ -103,15 +105,15 @@ class MatcherTest {
         IntStream.range(0, 5000)
             .mapToObj(i -> "web" + i + ".example.com")
             .collect(Collectors.joining("|"));
-    assertThat(RegexLimits.checkAlternatives(names)).isFalse();
+    assertThat(checkAlternatives(names)).isFalse();
     Matcher matcher = new Matcher(Matcher.Type.REGEX, "x", names);
     assertThat(matcher.matches("web4999.example.com")).isTrue();
     assertThat(matcher.matches("web5000.example.com")).isFalse();
     assertThat(new Matcher(Matcher.Type.REGEX, "x", names + "|a..").matches("a\ud83e\udd8ab"))
         .isTrue();
-    assertThat(RegexLimits.checkAlternatives((names + "|").repeat(10))).isFalse();
+    assertThat(checkAlternatives((names + "|").repeat(10))).isFalse();
     String longer = names.replace("|", ".*|") + "|"; // these count towards the limit
-    assertThatThrownBy(() -> RegexLimits.checkAlternatives(longer.repeat(10)))
+    assertThatThrownBy(() -> checkAlternatives(longer.repeat(10)))
         .hasMessageStartingWith("error parsing regexp: expression too large: `");
   }
 
@@ -128,9 +130,16 @@ class MatcherTest {
   void longListsMayUseAnySyntax(String alternative, String value) {
     String list =
         IntStream.range(0, 3100).mapToObj(alternative::formatted).collect(Collectors.joining("|"));
-    assertThat(RegexLimits.checkAlternatives(list)).isFalse();
+    assertThat(checkAlternatives(list)).isFalse();
     Matcher matcher = new Matcher(Matcher.Type.REGEX, "x", list);
     assertThat(matcher.matches(value)).isTrue();
     assertThat(matcher.matches(value.replace("3099", "3100"))).isFalse();
+  }
+
+  /** Checks the limits as for a query, and returns whether the expression is compiled whole. */
+  private static boolean checkAlternatives(String expression) {
+    List<String> alternatives = RegexAlternatives.split(expression);
+    long _ = RegexLimits.matcherBytes(expression, alternatives);
+    return alternatives.size() == 1;
   }
 }

@@ -71,10 +71,6 @@ public final class OccupiedRanges {
     }
   }
 
-  public boolean isEmpty() {
-    return numbers.isEmpty();
-  }
-
   /** The first time in [fromMs, toMs) that is in an occupied range. */
   OptionalLong start(long fromMs, long toMs) {
     Long first = numbers.ceiling(numberOf(fromMs));
