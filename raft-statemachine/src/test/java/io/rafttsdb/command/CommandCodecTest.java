@@ -582,6 +582,14 @@ class CommandCodecTest {
   }
 
   @Test
+  void aRestoreWithTurnsHasAFixedForm() throws UnknownFormat {
+    LogCommand command = new LogCommand.Restore(3, 2, "AAAA");
+    byte[] entry = {1, 12, 6, 4, 4, 'A', 'A', 'A', 'A'};
+    assertThat(CommandCodec.encode(command)).isEqualTo(entry);
+    assertThat(CommandCodec.decode(entry)).isEqualTo(command);
+  }
+
+  @Test
   void aRewindHasAFixedForm() throws UnknownFormat {
     LogCommand command = new LogCommand.RewindHead(7, new Ulid(2, 3));
     byte[] entry = {1, 24, 14, 2, 0, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 0};

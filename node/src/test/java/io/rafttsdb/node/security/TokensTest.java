@@ -357,6 +357,25 @@ final class TokensTest {
   }
 
   @Test
+  void theFirstVersionOfTheFileOfKeysIsRead() throws Exception {
+    Files.writeString(
+        directory.resolve("keys/sso.keys"),
+        """
+        raft-tsdb issuer-keys 1
+        issuer = https://issuer.invalid
+        url = https://issuer.invalid/.well-known/openid-configuration
+        authorities = -
+        key = {"kty":"EC","crv":"P-256","kid":"old","x":"f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU","y":"x_FEzRu9m36HLN_tue659LNpXW6pCyStikYjKIWI5a0"}
+        crc32c = 54a69f45
+        """);
+    isDown = true;
+    restart("");
+    keys.fetch();
+
+    assertThat(keys.known().keys().getKeys()).extracting(JWK::getKeyID).containsExactly("old");
+  }
+
+  @Test
   void aDamagedFileOfKeysIsIgnoredAndReplaced() throws Exception {
     Path file = directory.resolve("keys/sso.keys");
     String intact = Files.readString(file);
