@@ -10,6 +10,7 @@ import io.rafttsdb.client.WriterOptions;
 import io.rafttsdb.client.WriterOptions.WhenFull;
 import io.rafttsdb.metrics.OpenSeries.Marker;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -36,7 +37,12 @@ final class MetricsWriter {
   private static final int LANES = 1;
   private static final int BATCH_MAX = 2_000;
   private static final Duration LINGER = Duration.ofMillis(100);
-  private static final Duration DEADLINE = Duration.ofMinutes(1);
+
+  /**
+   * A cluster accepts a backlog, and the queue is bounded, so giving up would only lose samples.
+   */
+  private static final Duration DEADLINE = ChronoUnit.FOREVER.getDuration();
+
   private static final Duration CLOSE_MAX = Duration.ofSeconds(5);
 
   /** For counting and logging the unsent samples, which does not wait for the cluster. */
