@@ -170,7 +170,8 @@ public interface ShardReader {
   /**
    * Returns the series of each selection, sorted by labels, all from one published state. A series
    * is included if one of its chunks overlaps the time range, so it may have no sample in that
-   * range. The result stays charged until it is closed.
+   * range, unless the selection is {@linkplain Selection#isExact exact}. The result stays charged
+   * until it is closed.
    *
    * @throws LimitExceeded on more than seriesMax series, counted once per selection
    * @throws QueryOvertaken if writes overtook the query too often; it may be retried

@@ -2,6 +2,7 @@ package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -37,13 +38,13 @@ final class ChurnLookupsTest {
 
   @TempDir private Path directory;
 
-  /** A series has at most one sample in a block, so its chunks are as exact as its samples. */
   private final Map<Labels, TreeSet<Long>> written = new TreeMap<>();
 
   @SeededTest(4)
   void theFirstResultsAreThoseOfTheModel(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     try (BlockShard shard = BlockShard.open(directory)) {
+      shard.setEncoding(seed % 2 == 0 ? BlockEncoding.DENSE : BlockEncoding.PROMETHEUS);
       for (int range = 0; range <= BLOCKS; range++) {
         write(shard, range, random);
         if (range < BLOCKS) {
@@ -83,9 +84,12 @@ final class ChurnLookupsTest {
                 "t" + pod % 4,
                 "long" + pod % 3,
                 pod % 7 == 0 ? "x".repeat(40 * pod) : "");
-        long timeMs = timeOf(range * SLOTS + random.nextInt(SLOTS / 2));
-        batch.series(labels).sample(timeMs, 0);
-        written.computeIfAbsent(labels, _ -> new TreeSet<>()).add(timeMs);
+        batch.series(labels);
+        for (int slot : random.ints(2, 0, SLOTS / 2).sorted().distinct().toArray()) {
+          long timeMs = timeOf(range * SLOTS + slot);
+          batch.sample(timeMs, 0);
+          written.computeIfAbsent(labels, _ -> new TreeSet<>()).add(timeMs);
+        }
       }
     }
     var _ = shard.entry(tsdb -> tsdb.append(batch.build()));
@@ -93,12 +97,15 @@ final class ChurnLookupsTest {
 
   private static Selection selection(SplittableRandom random) {
     long one = timeOf(random.nextInt((BLOCKS + 1) * SLOTS)) + random.nextInt(-1, 2);
-    long other = timeOf(random.nextInt((BLOCKS + 1) * SLOTS)) + random.nextInt(-1, 2);
+    long near = one + random.nextInt(3) * BlockShard.RANGE_MS / SLOTS;
+    long far = timeOf(random.nextInt((BLOCKS + 1) * SLOTS));
+    long other = (random.nextBoolean() ? near : far) + random.nextInt(-1, 2);
     return new Selection(
         random.ints(random.nextInt(3), 0, MATCHERS.size()).mapToObj(MATCHERS::get).toList(),
         Math.min(one, other),
         Math.max(one, other),
-        random.nextBoolean() ? Selection.UNLIMITED : 1 + random.nextInt(1 << random.nextInt(7)));
+        random.nextBoolean() ? Selection.UNLIMITED : 1 + random.nextInt(1 << random.nextInt(7)),
+        true);
   }
 
   private Map<Labels, List<Long>> selected(Selection selection) {

@@ -25,9 +25,8 @@ public record FindLabels(@Nullable String label, List<Selection> selections)
   @Override
   public List<String> run(ShardView shard, RequestBudget budget) {
     BudgetScope scope = new BudgetScope(budget);
-    return label == null
-        ? shard.labelNames(selections, scope)
-        : shard.labelValues(label, selections, scope);
+    List<Selection> exact = Selection.exact(selections);
+    return label == null ? shard.labelNames(exact, scope) : shard.labelValues(label, exact, scope);
   }
 
   @Override

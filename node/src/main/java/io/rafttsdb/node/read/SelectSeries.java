@@ -17,7 +17,8 @@ import java.util.List;
  * The series of each selection, all from one state. From another node they arrive as compressed
  * chunks without deleted samples, and stay so in memory.
  *
- * @param withChunks false if the caller reads only labels
+ * @param withChunks false if the caller reads only labels. It then gets no series that lacks a
+ *     sample in its range
  */
 public record SelectSeries(List<Selection> selections, int seriesMax, boolean withChunks)
     implements ShardOperation<SelectedSeries> {
@@ -44,7 +45,7 @@ public record SelectSeries(List<Selection> selections, int seriesMax, boolean wi
 
   @Override
   public SelectedSeries run(ShardView shard, RequestBudget budget) {
-    return shard.select(selections, seriesMax, budget);
+    return shard.select(withChunks ? selections : Selection.exact(selections), seriesMax, budget);
   }
 
   @Override

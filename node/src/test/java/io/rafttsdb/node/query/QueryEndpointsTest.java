@@ -14,6 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Answers of the whole read API, byte for byte, by GET and by POST. */
@@ -242,6 +243,23 @@ class QueryEndpointsTest {
       assertThat(answer.statusCode()).isEqualTo(status);
       assertThat(answer.headers().firstValue("Content-Type")).hasValue("application/json");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "series,match[]=up",
+    "series,match[]=up&limit=1",
+    "labels,limit=0",
+    "labels,match[]=up",
+    "label/job/values,limit=0",
+    "label/job/values,match[]=up"
+  })
+  void aLookupBetweenTwoSamplesFindsNothing(String path, String parameters) throws Exception {
+    String from = parameters + "&start=1699999971&end=";
+    assertThat(server.get(path, (from + "1699999984.999").split("&")).body())
+        .isEqualTo(success("[]"));
+    assertThat(server.get(path, (from + "1699999985").split("&")).body())
+        .containsAnyOf("\"job\"", "\"api\"");
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkBuffer;
 import io.rafttsdb.storage.chunk.ChunkPointer;
+import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.file.MappedFile;
 import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
 import io.rafttsdb.storage.index.IndexReader;
@@ -114,7 +115,7 @@ final class BlockQuery {
     List<BlockChunk> chunks = new ArrayList<>();
     for (int i = 0; i < cursor.chunkCount(); i++) {
       if (reaches(i, deleted, minMs, maxMs)) {
-        chunks.add(new BlockChunk(directory, segments, cursor.chunk(i)));
+        chunks.add(chunk(i));
       }
     }
     return chunks;
@@ -130,20 +131,32 @@ final class BlockQuery {
   boolean isVisible(Intervals deleted, Selection selection) throws IOException {
     for (int i = 0; i < cursor.chunkCount(); i++) {
       if (reaches(i, deleted, selection.minMs(), selection.maxMs())
-          && (deleted.isEmpty()
-              || !deleted.leaveNothingOf(
-                  new BlockChunk(directory, segments, cursor.chunk(i)),
-                  selection.minMs(),
-                  selection.maxMs()))) {
+          && ((deleted.isEmpty()
+                  && !selection.needsSamplesOf(cursor.chunkMinMs(i), cursor.chunkMaxMs(i)))
+              || !deleted.leaveNothingOf(chunk(i), selection))) {
         return true;
       }
     }
     return false;
   }
 
+  /** The time of a chunk's first sample from {@code fromMs} on, which is not after its last. */
+  long nextSampleMs(int chunk, long fromMs) throws IOException {
+    try {
+      SampleCursor samples = chunk(chunk).samples();
+      return samples.seek(fromMs) ? samples.timestampMs() : cursor.chunkMaxMs(chunk);
+    } catch (CorruptChunk e) {
+      throw new IOException("a chunk can't be decoded: " + e.getMessage(), e);
+    }
+  }
+
+  private BlockChunk chunk(int position) {
+    return new BlockChunk(directory, segments, cursor.chunk(position));
+  }
+
   /** How many chunks {@link #read} will find; 0 if the series is not visible. */
   int visibleCount(Intervals deleted, Selection selection) throws IOException {
-    if (!deleted.isEmpty() && !isVisible(deleted, selection)) {
+    if ((selection.isExact() || !deleted.isEmpty()) && !isVisible(deleted, selection)) {
       return 0;
     }
     int count = 0;

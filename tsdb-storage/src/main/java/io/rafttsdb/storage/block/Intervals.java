@@ -3,6 +3,7 @@ package io.rafttsdb.storage.block;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.Selection;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -122,15 +123,23 @@ public record Intervals(List<Interval> ranges) {
   }
 
   /**
-   * Whether these reach into a chunk's part of [minMs, maxMs], and leave it no sample there. The
-   * two must overlap. The chunk is read only if its first and last time do not tell.
+   * Whether a chunk that overlaps the selection's range is left no sample there. Unless the
+   * selection is exact, that is examined only if these reach into the chunk's part of the range.
+   */
+  public boolean leaveNothingOf(ChunkPointer chunk, Selection selection) throws IOException {
+    long fromMs = Math.max(selection.minMs(), chunk.minMs());
+    long toMs = Math.min(selection.maxMs(), chunk.maxMs());
+    return (selection.isExact() || overlaps(fromMs, toMs)) && leaveNothingOf(chunk, fromMs, toMs);
+  }
+
+  /**
+   * Whether a chunk that overlaps [minMs, maxMs] is left no sample there. The chunk is read only if
+   * its first and last time do not tell.
    */
   public boolean leaveNothingOf(ChunkPointer chunk, long minMs, long maxMs) throws IOException {
     long fromMs = Math.max(minMs, chunk.minMs());
     long toMs = Math.min(maxMs, chunk.maxMs());
-    if (isEmpty()
-        || !overlaps(fromMs, toMs)
-        || (fromMs == chunk.minMs() && !contains(fromMs))
+    if ((fromMs == chunk.minMs() && !contains(fromMs))
         || (toMs == chunk.maxMs() && !contains(toMs))) {
       return false;
     }

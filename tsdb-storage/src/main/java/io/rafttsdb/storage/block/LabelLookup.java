@@ -65,13 +65,7 @@ final class LabelLookup {
     boolean[] needsAny = {false};
     index.labelNames(name -> needsAny[0] |= found.needs(name));
     if (needsAny[0]) {
-      addSymbols(
-          query.candidates(selection, budget),
-          symbols -> {
-            for (int i = 0; i < cursor.labelCount(); i++) {
-              symbols.set(cursor.nameSymbol(i));
-            }
-          });
+      addSymbols(query.candidates(selection, budget), cursor::nameSymbol);
     }
   }
 
@@ -137,7 +131,7 @@ final class LabelLookup {
       if (matching.count() < values
           || POSTINGS_PER_SERIES * matching.count() < block.meta().stats().series()) {
         Set<Integer> triedNames = new HashSet<>();
-        addSymbols(matching, symbols -> markValue(name, triedNames, symbols));
+        addSymbols(matching, label -> valueSymbol(label, name, triedNames));
       } else {
         addValuesIf(
             name,
@@ -153,7 +147,7 @@ final class LabelLookup {
           postings ->
               times.isSurelyIn(position, selection)
                   || (!times.isSurelyNotIn(position, selection)
-                      && withSeries(postings, series -> hasChunkInRange(series, times))));
+                      && withSeries(postings, series -> hasSampleInRange(series, times))));
     }
   }
 
@@ -196,7 +190,7 @@ final class LabelLookup {
   }
 
   /** Given all series of the current value; notes the evidence for later lookups. */
-  private boolean hasChunkInRange(Refs series, ValueTimes times) throws IOException {
+  private boolean hasSampleInRange(Refs series, ValueTimes times) throws IOException {
     long gapMinMs = Long.MIN_VALUE;
     long gapMaxMs = Long.MAX_VALUE;
     for (int i = 0; i < series.count(); i++) {
@@ -206,8 +200,16 @@ final class LabelLookup {
           gapMinMs = Math.max(gapMinMs, cursor.chunkMaxMs(chunk) + 1);
         } else if (cursor.chunkMinMs(chunk) > selection.maxMs()) {
           gapMaxMs = Math.min(gapMaxMs, cursor.chunkMinMs(chunk) - 1);
+        } else if (selection.needsSamplesOf(cursor.chunkMinMs(chunk), cursor.chunkMaxMs(chunk))) {
+          long nextMs = query.nextSampleMs(chunk, selection.minMs());
+          if (nextMs <= selection.maxMs()) {
+            times.setSamples(position, nextMs, nextMs);
+            return true;
+          }
+          gapMinMs = selection.minMs();
+          gapMaxMs = Math.min(gapMaxMs, nextMs - 1);
         } else {
-          times.setChunk(position, cursor.chunkMinMs(chunk), cursor.chunkMaxMs(chunk));
+          times.setSamples(position, cursor.chunkMinMs(chunk), cursor.chunkMaxMs(chunk));
           return true;
         }
       }
@@ -216,18 +218,27 @@ final class LabelLookup {
     return false;
   }
 
-  /** Called with the cursor on a series; marks the symbols that are wanted of it. */
-  private interface SymbolMarker {
-    void mark(BitSet symbols) throws IOException;
+  /** Gives the symbol that is wanted of a label of the cursor's series, or -1. */
+  private interface WantedSymbol {
+    int of(int label) throws IOException;
   }
 
-  /** Adds the symbols that are marked in any of the series that are visible. */
-  private void addSymbols(Refs series, SymbolMarker marker) throws IOException {
+  /** Adds the wanted symbols of the visible series. It decodes only series that have a new one. */
+  private void addSymbols(Refs series, WantedSymbol wanted) throws IOException {
     budget.charge(2L * index.symbolCount() / Byte.SIZE); // a BitSet doubles when it grows
     BitSet symbols = new BitSet();
     for (int i = 0; i < series.count(); i++) {
-      if (query.isVisible(query.moveTo(series.get(i), budget), selection)) {
-        marker.mark(symbols);
+      Intervals deleted = query.moveTo(series.get(i), budget);
+      boolean isVisible = false;
+      for (int label = 0; label < cursor.labelCount(); label++) {
+        int symbol = wanted.of(label);
+        if (symbol >= 0 && !symbols.get(symbol)) {
+          isVisible = isVisible || query.isVisible(deleted, selection);
+          if (!isVisible) {
+            break;
+          }
+          symbols.set(symbol);
+        }
       }
     }
     for (int i = symbols.nextSetBit(0); i >= 0; i = symbols.nextSetBit(i + 1)) {
@@ -239,17 +250,12 @@ final class LabelLookup {
     }
   }
 
-  private void markValue(String name, Set<Integer> triedNames, BitSet symbols) throws IOException {
-    for (int i = 0; i < cursor.labelCount(); i++) {
-      int symbol = cursor.nameSymbol(i);
-      if (nameSymbol < 0 && triedNames.add(symbol)) {
-        budget.charge(BudgetScope.ENTRY_BYTES);
-        nameSymbol = index.symbol(symbol).equals(name) ? symbol : -1;
-      }
-      if (symbol == nameSymbol) {
-        symbols.set(cursor.valueSymbol(i));
-        return;
-      }
+  private int valueSymbol(int label, String name, Set<Integer> triedNames) throws IOException {
+    int symbol = cursor.nameSymbol(label);
+    if (nameSymbol < 0 && triedNames.add(symbol)) {
+      budget.charge(BudgetScope.ENTRY_BYTES);
+      nameSymbol = index.symbol(symbol).equals(name) ? symbol : -1;
     }
+    return symbol == nameSymbol ? cursor.valueSymbol(label) : -1;
   }
 }

@@ -7,8 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * What lookups have learned about the values of one label in a block: for each, the span of one of
- * its chunks, or a gap in which it has none. Only reading all series of a value shows that it is
+ * What lookups have learned about the values of one label in a block: for each, the times of two of
+ * its samples, or a gap in which it has none. Only reading all series of a value shows that it is
  * not in a time range, and a dashboard asks for much the same range again and again. Deletes are
  * not considered. Thread-safe.
  */
@@ -44,7 +44,7 @@ final class ValueTimes {
   private final double ticksPerMs;
 
   /**
-   * By a value's position: the first and last tick of a chunk, their complement for a gap, or 0.
+   * By a value's position: the ticks of two samples, the complement of those around a gap, or 0.
    */
   private final AtomicLongArray spans;
 
@@ -60,9 +60,11 @@ final class ValueTimes {
 
   boolean isSurelyIn(int value, Selection range) {
     long span = value < spans.length() ? spans.get(value) : 0;
-    return span > 0
-        && (span >>> Integer.SIZE) < tick(range.maxMs())
-        && tick(range.minMs()) < (int) span;
+    return span > 0 && (isInside((int) span, range) || isInside(span >>> Integer.SIZE, range));
+  }
+
+  private boolean isInside(long tick, Selection range) {
+    return tick(range.minMs()) < tick && tick < tick(range.maxMs());
   }
 
   boolean isSurelyNotIn(int value, Selection range) {
@@ -72,11 +74,11 @@ final class ValueTimes {
         && tick(range.maxMs()) < (int) gap;
   }
 
-  void setChunk(int value, long minMs, long maxMs) {
-    set(value, (tick(minMs) << Integer.SIZE) | tick(maxMs));
+  void setSamples(int value, long oneMs, long otherMs) {
+    set(value, (tick(oneMs) << Integer.SIZE) | tick(otherMs));
   }
 
-  /** No chunk reaches into [minMs, maxMs]. */
+  /** No sample is in [minMs, maxMs]. */
   void setGap(int value, long minMs, long maxMs) {
     long first = minMs == Long.MIN_VALUE ? 0 : tick(minMs);
     long last = maxMs == Long.MAX_VALUE ? Integer.MAX_VALUE : tick(maxMs);

@@ -84,12 +84,12 @@ record HeadState(
       OutOfOrder immutable = part.samplesOf(ref);
       if (immutable != null) {
         OutOfOrder samples = immutable.without(part.later().of(ref));
-        if (samples.reaches(minMs, maxMs, rangeMs())) {
+        if (samples.reaches(minMs, maxMs)) {
           found.add(new OutOfOrderSamples(part.range().ulid(), samples));
         }
       }
     }
-    if (mutable != null && mutable.reaches(minMs, maxMs, rangeMs())) {
+    if (mutable != null && mutable.reaches(minMs, maxMs)) {
       found.add(new OutOfOrderSamples(null, mutable));
     }
     return List.copyOf(found);

@@ -371,8 +371,7 @@ final class Isolation {
       Selection uncut = new Selection(List.of(), state.cutUpToMs(), Long.MAX_VALUE);
       boolean hasSample =
           !inOrder(i, hidden(i, state), uncut, state, lease).isEmpty()
-              || (others != null
-                  && others.reaches(Long.MIN_VALUE, Long.MAX_VALUE, state.rangeMs()));
+              || (others != null && others.reaches(Long.MIN_VALUE, Long.MAX_VALUE));
       return hasSample ? each.labelBytes() : null;
     }
 
@@ -404,7 +403,8 @@ final class Isolation {
           int count = (int) (end - chunk.samplesBefore());
           CapturedChunk captured =
               new CapturedChunk(refs.applyAsLong(i), chunk, count, lastMs, lease);
-          if (deleted.isEmpty() || !isDeleted(captured, deleted, selection)) {
+          if ((deleted.isEmpty() && !selection.needsSamplesOf(chunk.minMs, lastMs))
+              || !hasNoSample(captured, deleted, selection)) {
             found.add(captured);
           }
         }
@@ -416,9 +416,10 @@ final class Isolation {
       return chunks;
     }
 
-    private static boolean isDeleted(CapturedChunk chunk, Intervals deleted, Selection selection) {
+    private static boolean hasNoSample(
+        CapturedChunk chunk, Intervals deleted, Selection selection) {
       try {
-        return deleted.leaveNothingOf(chunk, selection.minMs(), selection.maxMs());
+        return deleted.leaveNothingOf(chunk, selection);
       } catch (IOException e) {
         throw new UnreadableChunks(String.valueOf(e.getMessage()), e);
       }

@@ -299,33 +299,17 @@ final class OutOfOrder {
         : new OutOfOrder(some, Totals.of(some), rest, deleted, zeros);
   }
 
-  /**
-   * Whether a chunk, or a run of the buffer, overlaps [minMs, maxMs]. If deletes reach into the
-   * range, whether they have left a sample there.
-   */
-  boolean reaches(long minMs, long maxMs, long rangeMs) {
-    boolean hasDeletes = !deleted.isEmpty() && deleted.overlaps(minMs, maxMs);
+  /** Whether a sample in [minMs, maxMs] is not deleted. */
+  boolean reaches(long minMs, long maxMs) {
     for (Chunk chunk : chunks) {
       if (chunk.minMs() <= maxMs
           && chunk.maxMs() >= minMs
           && !deleted.covers(chunk.minMs(), chunk.maxMs())
-          && !(hasDeletes && deleted.leaveNothingOf(chunk.samples(), minMs, maxMs))) {
+          && !deleted.leaveNothingOf(chunk.samples(), minMs, maxMs)) {
         return true;
       }
     }
-    if (hasDeletes) {
-      return !deleted.leaveNothingOf(buffer.samples(), minMs, maxMs);
-    }
-    for (int start = 0; start < buffer.count(); ) {
-      int end = buffer.runEnd(start, rangeMs);
-      long firstMs = buffer.timestampMs(start);
-      long lastMs = buffer.timestampMs(end - 1);
-      if (firstMs <= maxMs && lastMs >= minMs && !deleted.covers(firstMs, lastMs)) {
-        return true;
-      }
-      start = end;
-    }
-    return false;
+    return !deleted.leaveNothingOf(buffer.samples(), minMs, maxMs);
   }
 
   /** The memory that {@link #merged} needs. All histograms of a chunk have the same buckets. */

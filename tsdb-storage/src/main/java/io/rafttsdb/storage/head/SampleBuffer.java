@@ -3,7 +3,6 @@ package io.rafttsdb.storage.head;
 import static java.lang.invoke.ConstantBootstraps.fieldVarHandle;
 import static java.lang.invoke.MethodHandles.lookup;
 
-import io.rafttsdb.storage.chunk.ChunkCut;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
@@ -149,20 +148,6 @@ final class SampleBuffer {
       }
     }
     return some.build();
-  }
-
-  /**
-   * Returns the exclusive end of the run of samples with the kind and block range of {@code start}.
-   * A run makes one chunk, or several if its histograms are incompatible.
-   */
-  int runEnd(int start, long rangeMs) {
-    long endMs = ChunkCut.rangeEndMs(timestampMs(start), rangeMs);
-    SampleKind kind = kind(start);
-    int end = start + 1;
-    while (end < count && timestampMs(end) < endMs && kind(end) == kind) {
-      end++;
-    }
-    return end;
   }
 
   SampleCursor samples() {

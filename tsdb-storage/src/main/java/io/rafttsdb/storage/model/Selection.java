@@ -8,8 +8,11 @@ import java.util.List;
  *
  * @param limit how many of the first series, label names or values the caller needs. A node of an
  *     earlier release returns all
+ * @param isExact whether a series must be left out if its chunks span the range without a sample in
+ *     it. A caller that reads the samples finds that out itself, and would decode them twice
  */
-public record Selection(List<Matcher> matchers, long minMs, long maxMs, int limit) {
+public record Selection(
+    List<Matcher> matchers, long minMs, long maxMs, int limit, boolean isExact) {
 
   public static final int UNLIMITED = Integer.MAX_VALUE;
 
@@ -23,22 +26,37 @@ public record Selection(List<Matcher> matchers, long minMs, long maxMs, int limi
     }
   }
 
+  public Selection(List<Matcher> matchers, long minMs, long maxMs, int limit) {
+    this(matchers, minMs, maxMs, limit, false);
+  }
+
   public Selection(List<Matcher> matchers, long minMs, long maxMs) {
     this(matchers, minMs, maxMs, UNLIMITED);
   }
 
   public Selection withMatchers(List<Matcher> others) {
-    return new Selection(others, minMs, maxMs, limit);
+    return new Selection(others, minMs, maxMs, limit, isExact);
   }
 
   public Selection withRange(long otherMinMs, long otherMaxMs) {
-    return new Selection(matchers, otherMinMs, otherMaxMs, limit);
+    return new Selection(matchers, otherMinMs, otherMaxMs, limit, isExact);
   }
 
   public static List<Selection> limited(List<Selection> selections, int limit) {
     return selections.stream()
-        .map(each -> new Selection(each.matchers, each.minMs, each.maxMs, limit))
+        .map(each -> new Selection(each.matchers, each.minMs, each.maxMs, limit, each.isExact))
         .toList();
+  }
+
+  public static List<Selection> exact(List<Selection> selections) {
+    return selections.stream()
+        .map(each -> new Selection(each.matchers, each.minMs, each.maxMs, each.limit, true))
+        .toList();
+  }
+
+  /** Whether a chunk with these first and last times must be decoded to tell if it is selected. */
+  public boolean needsSamplesOf(long firstMs, long lastMs) {
+    return isExact && firstMs < minMs && maxMs < lastMs;
   }
 
   /** The limit that is enough for all of them. */

@@ -150,20 +150,21 @@ class OutOfOrderTest {
   }
 
   @Test
-  void aRangeIsReachedByRunsOfAKind() {
+  void aRangeIsReachedOnlyByASampleInIt() {
     OutOfOrder samples =
         OutOfOrder.NONE
             .with(100, 0, null, RANGE_MS)
             .with(200, 0, floats(1), RANGE_MS)
             .with(900, 0, null, RANGE_MS)
             .with(1100, 0, null, RANGE_MS);
-    assertThat(samples.reaches(100, 100, RANGE_MS)).isTrue();
-    assertThat(samples.reaches(101, 199, RANGE_MS)).isFalse();
-    assertThat(samples.reaches(201, 899, RANGE_MS)).isFalse();
-    assertThat(samples.reaches(901, 1099, RANGE_MS)).isFalse();
-    assertThat(samples.reaches(1050, 1100, RANGE_MS)).isTrue();
+    assertThat(samples.with(1200, 0, null, RANGE_MS).reaches(1101, 1199)).isFalse();
+    assertThat(samples.reaches(100, 100)).isTrue();
+    assertThat(samples.reaches(101, 199)).isFalse();
+    assertThat(samples.reaches(201, 899)).isFalse();
+    assertThat(samples.reaches(901, 1099)).isFalse();
+    assertThat(samples.reaches(1050, 1100)).isTrue();
     OutOfOrder less = samples.delete(150, 950);
-    assertThat(less.reaches(150, 950, RANGE_MS)).isFalse();
+    assertThat(less.reaches(150, 950)).isFalse();
     assertThat(Sample.rest(cursor(less, 0, 5000)))
         .containsExactly(Sample.of(100, 0), Sample.of(1100, 0));
   }
@@ -177,7 +178,7 @@ class OutOfOrderTest {
             .delete(0, 400)
             .with(200, 7, null, RANGE_MS);
     assertThat(Sample.rest(cursor(samples, 0, 5000))).containsExactly(Sample.of(200, 7));
-    assertThat(samples.reaches(200, 200, RANGE_MS)).isTrue();
+    assertThat(samples.reaches(200, 200)).isTrue();
     assertThat(samples.find(100, 0, null)).isEqualTo(Stored.SAME_VALUE);
   }
 
