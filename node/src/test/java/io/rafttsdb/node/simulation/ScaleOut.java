@@ -248,8 +248,12 @@ final class ScaleOut {
                 .toList());
     listed.assertContains(withSamples);
     ofAllTime.assertContains(listed);
-    // A lookup lists a series if one of its chunks overlaps the time (docs/http-api.md). A chunk in
-    // an immutable head may begin with deleted samples, which the children's block no longer has.
+    Selection exactly = Selection.exact(List.of(during)).getFirst();
+    assertThat(Lookup.of(children, exactly)).isEqualTo(withSamples);
+    assertThat(Lookup.of(List.of(parent), exactly)).isEqualTo(withSamples);
+    // Otherwise a series is selected if one of its chunks overlaps the time. A chunk in an
+    // immutable
+    // head may begin with deleted samples, which the children's block no longer has.
     if (!parent.hasImmutableHead()) {
       assertThat(listed).isEqualTo(Lookup.of(List.of(parent), during));
     }
