@@ -11,11 +11,12 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
 /**
  * The names that a scraper gets. Those that it can't read get underscores, which can make different
- * names equal.
+ * names equal. Series that would become equal are {@linkplain #reversible kept apart}.
  */
 record FederatedNames(boolean isAnyRead) {
 
@@ -110,6 +111,35 @@ record FederatedNames(boolean isAnyRead) {
     return series.set(Labels.METRIC_NAME, metric(stored.metricName())).build();
   }
 
+  /**
+   * The series with names that a scraper can read, and that tell the stored ones. A name that is
+   * taken even so, as by a series that was stored in this form, is escaped again.
+   */
+  static Labels reversible(Labels stored, Predicate<Labels> isTaken) {
+    Labels.Builder labels = new Labels.Builder();
+    stored.forEach((name, value) -> {
+      String shown = name;
+      if (!Quoting.isPlainLabelName(name)) {
+        do {
+          shown = withCodes(shown, Quoting::isPlainLabelName);
+        } while (stored.has(shown));
+      }
+      labels.set(shown, value);
+    });
+    Labels series = labels.build();
+    while (!Quoting.isPlainMetricName(series.metricName()) || isTaken.test(series)) {
+      String metric = withCodes(series.metricName(), Quoting::isPlainMetricName);
+      series = series.with(Labels.METRIC_NAME, metric);
+    }
+    return series;
+  }
+
+  /** Prometheus's escaping scheme {@code values}, in which {@code a.b} is {@code U__a_2e_b}. */
+  private static String withCodes(String name, Predicate<String> isPlain) {
+    return "U__"
+        + replaced(name.replace("_", "__"), isPlain, c -> "_" + Integer.toHexString(c) + "_");
+  }
+
   /** A label that would become the metric's name gets Prometheus's prefix for conflicts. */
   private String labelName(String name) {
     String escaped = escaped(name, Quoting::isPlainLabelName);
@@ -117,14 +147,17 @@ record FederatedNames(boolean isAnyRead) {
   }
 
   private String escaped(String name, Predicate<String> isPlain) {
-    if (isAnyRead || isPlain.test(name)) {
-      return name;
-    }
+    return isAnyRead || isPlain.test(name) ? name : replaced(name, isPlain, _ -> "_");
+  }
+
+  private static String replaced(
+      String name, Predicate<String> isPlain, IntFunction<String> replacement) {
     StringBuilder escaped = new StringBuilder();
     name.codePoints()
         .forEach(c -> {
           String one = Character.toString(c);
-          escaped.append(isPlain.test(escaped.isEmpty() ? one : "_" + one) ? one : "_");
+          escaped.append(
+              isPlain.test(escaped.isEmpty() ? one : "_" + one) ? one : replacement.apply(c));
         });
     return escaped.toString();
   }

@@ -27,6 +27,11 @@ record FederatedSample(
   /** A histogram and its layout, with empty arrays. */
   private static final int HISTOGRAM_BYTES = 256;
 
+  /** The same sample in a series whose names need no escaping. */
+  FederatedSample renamed(Labels plain) {
+    return new FederatedSample(plain, plain.metricName(), true, timestampMs, bits, histogram);
+  }
+
   long bytes() {
     long bytes = OWN_BYTES + BudgetScope.bytesOf(labels);
     if (histogram == null) {

@@ -41,6 +41,9 @@ record FederationEndpoint(PromQl engine, Reads reads, InstantSource clock) {
   /** A family's entry and list, without its name. */
   private static final int FAMILY_BYTES = 136;
 
+  /** An escaped byte becomes four, and the metric's name is held a second time. */
+  private static final long RENAMED_GROWTH_MAX = 8;
+
   private static final int RUN_SAMPLES = 128;
 
   /** The escaping scheme in Accept and Content-Type that leaves names as they are. */
@@ -116,7 +119,7 @@ record FederationEndpoint(PromQl engine, Reads reads, InstantSource clock) {
     int leftOut = found - samples.size();
     read.quota().take(samples.size());
     if (!names.isAnyRead() && !samples.stream().allMatch(FederatedSample::hasPlainNames)) {
-      removeRepeats(samples, names, budget);
+      renameRepeats(samples, names, budget);
     }
     Map<String, List<FederatedSample>> families = families(samples, names, budget);
     String escaping = "; escaping=" + (names.isAnyRead() ? ANY_NAME : "underscores");
@@ -216,22 +219,29 @@ record FederationEndpoint(PromQl engine, Reads reads, InstantSource clock) {
   }
 
   /**
-   * Of series that become equal when their names are escaped, keeps the one that needs no escaping,
-   * or else the first. The choice ignores their samples, so that it is the same at every scrape.
+   * Of series that become equal when their names are escaped, renames all but the one that needs no
+   * escaping, or else the first. The choice ignores their samples, so that it is the same at every
+   * scrape.
    */
-  private static void removeRepeats(
+  private static void renameRepeats(
       List<FederatedSample> samples, FederatedNames names, BudgetScope budget) {
     try (BudgetScope table = budget.nested()) {
       table.charge((long) BudgetScope.ENTRY_BYTES * samples.size());
       Set<Labels> listed = new HashSet<>();
       samples.forEach(sample -> listed.add(sample.labels()));
-      samples.removeIf(sample -> {
+      samples.replaceAll(sample -> {
         table.work(1);
         if (sample.hasPlainNames()) {
-          return false;
+          return sample;
         }
         table.charge(BudgetScope.ENTRY_BYTES + BudgetScope.bytesOf(sample.labels()));
-        return !listed.add(names.series(sample.labels()));
+        if (listed.add(names.series(sample.labels()))) {
+          return sample;
+        }
+        budget.charge(RENAMED_GROWTH_MAX * BudgetScope.bytesOf(sample.labels()));
+        Labels apart = FederatedNames.reversible(sample.labels(), listed::contains);
+        listed.add(apart);
+        return sample.renamed(apart);
       });
     }
   }

@@ -156,7 +156,7 @@ class FederationTest {
   }
 
   @Test
-  void seriesThatGetTheSameNamesAreListedOnce() throws Exception {
+  void seriesThatWouldGetTheSameNamesAreKeptApart() throws Exception {
     server.store(Labels.of("__name__", "a.b"), 1);
     server.store(Labels.of("__name__", "a_b"), 2);
     server.store(Labels.of("__name__", "a-b", "x.y", "1", "xZ", "2"), 3);
@@ -169,10 +169,45 @@ class FederationTest {
             # TYPE a_b untyped
             a_b{x_y="1",xZ="2",instance=""} 3 1700000000000
             a_b{instance=""} 2 1700000000000
+            # TYPE U__a_2e_b untyped
+            U__a_2e_b{instance=""} 1 1700000000000
+            U__a_2e_b{xZ="2",x_y="1",instance=""} 4 1700000000000
             """);
     assertThat(federate(all, "*/*;escaping=allow-utf-8").body().lines())
         .filteredOn(line -> !line.startsWith("#"))
         .hasSize(4);
+  }
+
+  @Test
+  void joinedLabelsMergeNoSeries() throws Exception {
+    server.store(Labels.of("__name__", "m", "a_b", "1;2"), 1);
+    server.store(Labels.of("__name__", "m", "a:b", "1", "a_b", "2"), 2);
+
+    assertThat(federate("match%5B%5D=m", "*/*").body())
+        .isEqualTo(
+            """
+            # TYPE m untyped
+            m{U__a_3a_b="1",a_b="2",instance=""} 2 1700000000000
+            m{a_b="1;2",instance=""} 1 1700000000000
+            """);
+  }
+
+  @Test
+  void aStoredNameThatLooksEscapedHidesNoOther() throws Exception {
+    server.store(Labels.of("__name__", "1😀"), 1);
+    server.store(Labels.of("__name__", "__"), 2);
+    server.store(Labels.of("__name__", "U___31__1f600_"), 3);
+    server.store(Labels.of("__name__", "m", "U__a_2e_", "x", "a.", "y"), 4);
+    server.store(Labels.of("__name__", "m", "U__a_2e_", "x", "a_", "y"), 5);
+
+    assertThat(federate("match%5B%5D=%7B__name__=~%22.%2B%22%7D", "*/*").body().lines())
+        .filteredOn(line -> !line.startsWith("#"))
+        .containsExactlyInAnyOrder(
+            "U__U______31____1f600__{instance=\"\"} 1 1700000000000",
+            "__{instance=\"\"} 2 1700000000000",
+            "U___31__1f600_{instance=\"\"} 3 1700000000000",
+            "m{U__U____a__2e__=\"y\",U__a_2e_=\"x\",instance=\"\"} 4 1700000000000",
+            "m{U__a_2e_=\"x\",a_=\"y\",instance=\"\"} 5 1700000000000");
   }
 
   @Test
