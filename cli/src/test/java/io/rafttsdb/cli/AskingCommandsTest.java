@@ -207,6 +207,31 @@ final class AskingCommandsTest {
   }
 
   @Test
+  void aNodeOfTheLastReleaseIsSaidToLackTheNewCommands() throws Exception {
+    HttpServer old =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    old.createContext(
+        "/",
+        exchange -> {
+          exchange.sendResponseHeaders(404, -1);
+          exchange.close();
+        });
+    old.start();
+    try {
+      for (String command :
+          List.of("metrics", "relabel list", "relabel add {action:drop}", "relabel remove 1")) {
+        Program.Run run =
+            Program.run(
+                (command + " --url http://127.0.0.1:" + old.getAddress().getPort()).split(" "));
+        assertThat(run.out()).as(command).contains("0.4.0", "lacks", "finish the upgrade");
+        assertThat(run.exitCode()).as(command).isEqualTo(ExitCode.NOT_DONE);
+      }
+    } finally {
+      old.stop(0);
+    }
+  }
+
+  @Test
   void verifyClaimsNoAgreementWhenNothingWasChecked() throws Exception {
     HttpServer starting =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);

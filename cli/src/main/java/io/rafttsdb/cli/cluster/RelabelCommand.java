@@ -1,11 +1,9 @@
 package io.rafttsdb.cli.cluster;
 
-import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import static java.net.HttpURLConnection.HTTP_OK;
 
 import io.rafttsdb.cli.command.Answer;
 import io.rafttsdb.cli.command.ClusterClient;
-import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.node.settings.RelabelingEndpoint;
 import io.rafttsdb.node.settings.RelabelingReport;
 import java.io.IOException;
@@ -59,11 +57,7 @@ public final class RelabelCommand implements Runnable {
 
   /** Throws unless the status is 200. */
   static Answer send(ClusterClient.Request request) throws IOException, InterruptedException {
-    Answer answer = request.send();
-    if (answer.statusCode() == HTTP_NOT_FOUND) {
-      throw new Refused(
-          "answered 404, as a node of release 0.4.0 does: name an upgraded node with --url");
-    }
+    Answer answer = request.ofNewRoute().send();
     answer.require(HTTP_OK);
     return answer;
   }

@@ -1,5 +1,6 @@
 package io.rafttsdb.cli.command;
 
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import static java.net.HttpURLConnection.HTTP_OK;
 import static java.net.http.HttpRequest.BodyPublishers.noBody;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -261,6 +262,7 @@ public final class ClusterClient {
     private BodyPublisher body = noBody();
     private String contentType = "application/octet-stream";
     private Duration limit = ANSWER_LIMIT;
+    private boolean isOfNewRoute;
     private Optional<String> asTenant = access.actingTenant();
 
     private Request(String method, String path) {
@@ -300,6 +302,12 @@ public final class ClusterClient {
 
     public Request within(Duration time) {
       limit = time;
+      return this;
+    }
+
+    /** For a route that the last release lacks: a 404 then throws with advice. */
+    public Request ofNewRoute() {
+      isOfNewRoute = true;
       return this;
     }
 
@@ -358,6 +366,11 @@ public final class ClusterClient {
       HttpResponse<byte[]> response =
           http.send(
               request.build(), BodyHandlers.limiting(BodyHandlers.ofByteArray(), ANSWER_BYTES_MAX));
+      if (isOfNewRoute && response.statusCode() == HTTP_NOT_FOUND) {
+        throw new Refused(
+            "answered 404, as a node of release 0.4.0 does, which lacks this command: finish the"
+                + " upgrade (docs/upgrading.md), or name an upgraded node with --url");
+      }
       return new Answer(response.statusCode(), response.body());
     }
   }

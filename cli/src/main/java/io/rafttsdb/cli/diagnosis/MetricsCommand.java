@@ -82,6 +82,7 @@ public final class MetricsCommand implements Callable<Integer>, ClusterOptions.A
             cluster
                 .client()
                 .request("GET", MetricsEndpoint.PATH)
+                .ofNewRoute()
                 .with("unread", isUnreadOnly)
                 .with("start", start)
                 .with("limit", listed),
