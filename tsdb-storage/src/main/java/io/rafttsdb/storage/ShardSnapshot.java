@@ -13,6 +13,7 @@ import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.head.HeadSnapshot;
 import io.rafttsdb.storage.head.ImageWriter;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.SharedMetadata;
@@ -69,6 +70,10 @@ public final class ShardSnapshot implements AutoCloseable {
   /** Null if the shard has none yet. */
   public @Nullable Settings settings() {
     return head.settings();
+  }
+
+  public Beginning beginning() {
+    return head.manifest().beginning();
   }
 
   /** The key-values with this prefix, sorted by key. */

@@ -18,6 +18,7 @@ import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupDirectory;
 import io.rafttsdb.storage.backup.BackupSource;
 import io.rafttsdb.storage.backup.ShardBackup;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
@@ -357,7 +358,8 @@ public final class Backups {
           jobs.run(
               shards,
               local -> writeOwn(shards, local, blocks, extent),
-              holder -> new Written(remote.order(holder, shards.home().newUlid(), extent), null));
+              holder -> remote.order(holder, shards.home().newUlid(), extent));
+      requireOneBeginning(shares);
       BackupDescription description = describe(name, shards, shares);
       byte[] bytes = description.toBytes();
       if (bytes.length > BackupDescription.BYTES_MAX) {
@@ -382,7 +384,23 @@ public final class Backups {
   }
 
   /** One node's share, by shard number. Only this node's has the state. */
-  private record Written(Map<Integer, ShardBackup> shards, @Nullable BackupState state) {}
+  record Written(
+      Map<Integer, ShardBackup> shards,
+      List<List<Beginning.Step>> retentionSteps,
+      @Nullable BackupState state) {}
+
+  /**
+   * Shards take a step of retention moments apart. A backup from between would have only some
+   * series in its oldest time, and the cluster that restores it could not know that.
+   */
+  private static void requireOneBeginning(List<Written> shares) throws BackupFailure {
+    if (shares.stream().flatMap(share -> share.retentionSteps.stream()).distinct().count() > 1) {
+      throw new BackupFailure(
+          Kind.PASSING,
+          "retention has deleted the oldest samples in only some of the shards so far;"
+              + " check `raft-tsdb status`, and try again");
+    }
+  }
 
   /**
    * Shard 0's entry comes after the request. If the table still lists the same shards there, no
@@ -398,7 +416,9 @@ public final class Backups {
         throw new BackupFailure(Kind.NOT_NOW, "a shard was split as the backup began; try again");
       }
       return new Written(
-          frozen.write(local, blocks, extent), BackupState.of(frozen.state(shards.home())));
+          frozen.write(local, blocks, extent),
+          frozen.retentionSteps(local),
+          BackupState.of(frozen.state(shards.home())));
     }
   }
 
@@ -457,7 +477,7 @@ public final class Backups {
               name, shards.clusterId().toString(), shards.self().name(), written, null);
       var _ = staged.publish(name, share.toBytes());
       pulled.add(name, "");
-      return new ShardJob.Share(share, files(name));
+      return new ShardJob.Share(share, files(name), frozen.retentionSteps(local));
     } finally {
       staged.abandon(name);
     }

@@ -59,8 +59,8 @@ final class RemoteShares implements BackupSource, AutoCloseable {
 
   private record ShareFile(Share share, long sizeBytes) {}
 
-  /** Has a node write its share, and returns that by shard number. */
-  Map<Integer, ShardBackup> order(ShardHolder holder, Ulid id, Backups.Extent extent)
+  /** Has a node write its share. */
+  Backups.Written order(ShardHolder holder, Ulid id, Backups.Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     Share share = new Share(holder, id);
     ShardJob.Share answer = holder.run(ShardJob.BACKUP, new ShardJob.ShareOrder(id, extent));
@@ -77,7 +77,7 @@ final class RemoteShares implements BackupSource, AutoCloseable {
             files.put(file, new ShareFile(share, sizeBytes));
           }
         });
-    return byShard;
+    return new Backups.Written(byShard, answer.retentionSteps(), null);
   }
 
   boolean isEmpty() {

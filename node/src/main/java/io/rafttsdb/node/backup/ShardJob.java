@@ -1,7 +1,9 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.text.JsonRecords.MayBeAbsent;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.model.Ulid;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -28,7 +30,15 @@ record ShardJob<A extends Record, R extends Record>(
 
   record ShareOrder(Ulid id, Backups.Extent extent) {}
 
-  record Share(BackupDescription description, Map<String, Long> files) {}
+  /** {@code retentionSteps} has those of each shard; release 0.4.0 sends none. */
+  record Share(
+      BackupDescription description,
+      Map<String, Long> files,
+      @MayBeAbsent List<List<Beginning.Step>> retentionSteps) {
+    Share {
+      retentionSteps = Objects.requireNonNullElse(retentionSteps, List.of());
+    }
+  }
 
   record ImportId(Ulid id) {}
 

@@ -8,6 +8,7 @@ import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.apply.SnapshotRequests;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.backup.ShardBackup;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.Ulid;
@@ -99,6 +100,11 @@ final class ShareWriter {
 
     ShardSnapshot state(ShardReplica replica) {
       return requireNonNull(tickets.get(replica)).state();
+    }
+
+    /** The steps of the cluster's retention that each of these shards had taken. */
+    List<List<Beginning.Step>> retentionSteps(List<HeldShard> shards) {
+      return shards.stream().map(shard -> state(shard.replica()).beginning().steps()).toList();
     }
 
     /** Returns what was written by shard number, in the given order. */

@@ -44,6 +44,16 @@ final class ReleasedBackupMessagesTest {
   }
 
   @Test
+  void aShareOfTheLastReleaseNamesNoStepsOfRetention() throws IOException {
+    BackupDescription share =
+        new BackupDescription("share-" + ULID, new UUID(3, 4).toString(), "node1", List.of(), null);
+    byte[] released = JsonRecords.toBytes(Map.of("description", share, "files", Map.of()));
+
+    assertThat(JsonRecords.read(released, ShardJob.Share.class))
+        .isEqualTo(new ShardJob.Share(share, Map.of(), List.of()));
+  }
+
+  @Test
   void anOrder() throws IOException {
     ReleasedMessages.assertRecord(
         "backup/order.json",

@@ -6,10 +6,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.backup.AdminAnswer;
+import io.rafttsdb.node.backup.BackupDescription;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
+import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.ClusterRetention;
+import io.rafttsdb.storage.manifest.ShardHistory;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,7 +41,9 @@ final class RetentionAcrossNodesTest {
       throws Exception {
     // A tenth of the retention is one block range, so that no blocks are merged. Nor are any
     // converted, so their sizes stay.
-    String keys = "storage.retention-time = 20h, storage.block-encoding = prometheus";
+    String keys =
+        "storage.retention-time = 20h, storage.block-encoding = prometheus,"
+            + " admin-api = true, storage.free-bytes-margin = 1MiB";
     try (NodesInProcess nodes = new NodesInProcess(directory, NODES, keys)) {
       nodes.startAll();
       writeHistory(nodes);
@@ -62,7 +77,56 @@ final class RetentionAcrossNodesTest {
                   .allMatch(row -> row.holders().size() == 3));
       limit(nodes, bytes / 2);
       awaitBeginning(nodes, 6);
+
+      backUpDuringStep(nodes, nodeWithShards(nodes, 1), 8);
+      backUpDuringStep(nodes, nodeWithShards(nodes, 2), 10);
     }
+  }
+
+  private static int nodeWithShards(NodesInProcess nodes, int count) {
+    return IntStream.range(0, NODES)
+        .filter(node -> nodes.shards(node).localReplicas().size() == 1 + count)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** One shard takes a step, and the backup begins in the second that the other needs to follow. */
+  private void backUpDuringStep(NodesInProcess nodes, int node, int hour) throws Exception {
+    long beginningMs = startMs + hour * HOUR_MS;
+    var step = new Beginning.Step(100 + hour, beginningMs);
+    var ahead =
+        new ShardHistory(
+            new Beginning(List.of(step), beginningMs, Long.MAX_VALUE, Long.MIN_VALUE),
+            Settings.UNLIMITED,
+            Settings.UNLIMITED,
+            Long.MAX_VALUE,
+            Long.MIN_VALUE,
+            List.of());
+    var plan = new ClusterRetention(List.of(ahead), 2 * HOUR_MS, OptionalLong.empty());
+    int first = nodes.shards(node).routes().shards().getFirst();
+    await()
+        .atMost(LIMIT)
+        .pollInterval(Duration.ofMillis(10))
+        .until(() -> {
+          for (int each = 0; each < NODES; each++) {
+            ShardReplica replica = nodes.shards(each).replica(first).orElse(null);
+            if (replica != null && replica.isLeader()) {
+              replica.retention().carryOut(plan);
+              return replica.storage().manifest().beginning().atMs() == beginningMs;
+            }
+          }
+          return false;
+        });
+
+    var answer = nodes.post(node, "/api/v1/admin/tsdb/snapshot", new byte[0]);
+
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+    String name =
+        JsonRecords.readData(answer.body().getBytes(UTF_8), AdminAnswer.Named.class).name();
+    Path backup = nodes.dataOf(node).resolve(DataDirectory.BACKUPS).resolve(name);
+    assertThat(BackupDescription.read(backup).shards())
+        .extracting(shard -> shard.blocks().getFirst().minMs())
+        .containsExactly(beginningMs, beginningMs);
   }
 
   private void writeHistory(NodesInProcess nodes) {
