@@ -158,7 +158,7 @@ final class SettingsCommandTest {
             "block_range_factor           2",
             "ha_replica_label             __replica__",
             "ha_cluster_label             cluster",
-            "ha_failover_timeout          30s",
+            "ha_failover_timeout          1m",
             "ha_max_clusters              100",
             "receive_relabel_configs      ",
             "max_global_series_per_user   none",

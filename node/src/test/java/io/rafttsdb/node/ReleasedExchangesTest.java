@@ -86,7 +86,7 @@ final class ReleasedExchangesTest {
         HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       node.startAll();
       assertCover(exchanges, node.routes(0));
-      takeTheEncodingOfTheRelease(node.replica(0).orElseThrow());
+      takeTheDefaultsOfTheRelease(node.replica(0).orElseThrow());
       node.scaleOut(2);
       variables.put("cluster", node.shards(0).clusterId().toString());
       variables.put("incarnation", node.shards(0).self().incarnation());
@@ -106,9 +106,11 @@ final class ReleasedExchangesTest {
     }
   }
 
-  /** Not through the API, which would report the setting as one that a user has chosen. */
-  private static void takeTheEncodingOfTheRelease(ShardReplica replica) {
-    SettingsChange change = SettingsChange.of(Settings.BLOCK_ENCODING, BlockEncoding.PROMETHEUS);
+  /** Not through the API, which would report the settings as ones that a user has chosen. */
+  private static void takeTheDefaultsOfTheRelease(ShardReplica replica) {
+    SettingsChange change =
+        SettingsChange.of(Settings.BLOCK_ENCODING, BlockEncoding.PROMETHEUS)
+            .and(Settings.FAILOVER_TIMEOUT, 30_000L);
     await()
         .atMost(NodesInProcess.LIMIT)
         .untilAsserted(() ->

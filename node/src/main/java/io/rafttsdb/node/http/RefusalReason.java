@@ -26,6 +26,8 @@ public enum RefusalReason {
   TENANT_LIMIT(
       "Drop or delete the metric that has grown, which `raft-tsdb tenants NAME` shows, or raise the setting max_series_per_tenant, for this tenant or for all."),
   TOO_MANY_TENANTS("Check the tenant's name at the sender, or raise the setting max_tenants."),
+  TOO_MANY_REPLICAS(
+      "Give each server of an HA pair a replica label that stays the same, and check that ha_replica_label names that label. A name is forgotten some hours after its last sample."),
   HEAD_FULL(
       "Drop the metric that has grown with `raft-tsdb relabel add`, or give the nodes more heap."),
   INVALID("Correct what the example names at the sender."),

@@ -329,6 +329,7 @@ public final class Refusals {
       case METRIC_LIMIT -> RefusalReason.METRIC_LIMIT;
       case TENANT_LIMIT -> RefusalReason.TENANT_LIMIT;
       case TOO_MANY_TENANTS -> RefusalReason.TOO_MANY_TENANTS;
+      case TOO_MANY_REPLICAS -> RefusalReason.TOO_MANY_REPLICAS;
     };
   }
 

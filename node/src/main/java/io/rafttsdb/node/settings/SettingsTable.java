@@ -94,7 +94,7 @@ public final class SettingsTable {
     add(Topic.STORAGE, Settings.RANGE_FACTOR);
     add(Topic.PAIRS, Settings.REPLICA_LABEL.startsAs("__replica__"));
     add(Topic.PAIRS, Settings.CLUSTER_LABEL.startsAs("cluster"));
-    add(Topic.PAIRS, Settings.FAILOVER_TIMEOUT.typedAs(MILLISECONDS));
+    add(Topic.PAIRS, Settings.FAILOVER_TIMEOUT.typedAs(MILLISECONDS).startsAs("1m"));
     add(Topic.PAIRS, Settings.CLUSTERS_MAX);
     add(
         Topic.LIMITS,

@@ -9,6 +9,7 @@ import io.rafttsdb.node.HeadImages;
 import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.ingest.WriteReply.Written;
+import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.api.AppendResult;
@@ -744,6 +745,40 @@ final class HaPairTest {
         scrapes("a", T0, SCRAPE_MS, fastScrapes, null),
         scrapes("b", T0 + offsetMs % SCRAPE_MS, SCRAPE_MS, fastScrapes, null));
     assertOneSamplePerScrape("m", T0 + fastScrapes * SCRAPE_MS, seconds * 1000, offsetMs, null);
+  }
+
+  private void beginAsANewCluster() {
+    begin();
+    assertThat(storage.configure(SettingsTable.defaults())).isTrue();
+    storage.publish(++index);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {5, 15, 30, 60, 90})
+  void aNewSeriesGetsNoSampleTooManyWithoutASetting(long seconds) throws Exception {
+    beginAsANewCluster();
+    long intervalMs = seconds * 1000;
+    for (int percent = 0; percent < 100; percent += 3) {
+      String name = "offset_" + percent;
+      Scrapes a = scrapes("a", T0, intervalMs, 6, null);
+      write(name, a, scrapes("b", T0 + intervalMs * percent / 100, intervalMs, 6, null));
+      assertThat(storedTimes(name, T0, Long.MAX_VALUE)).as(name).isEqualTo(a.timesMs);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 5, 15, 30, 60})
+  void anOwnerThatFailsAfterTheFirstSampleLeavesTheUsualGap(long seconds) throws Exception {
+    beginAsANewCluster();
+    long intervalMs = seconds * 1000;
+    for (int percent = 0; percent < 100; percent += 3) {
+      String name = "offset_" + percent;
+      Scrapes b = scrapes("b", T0 + intervalMs * percent / 100, intervalMs, 4, null);
+      write(name, scrapes("a", T0, intervalMs, 1, null), b);
+      List<Long> times = storedTimes(name, T0, Long.MAX_VALUE);
+      assertThat(times).as(name).startsWith(T0).containsAll(b.timesMs.subList(1, 4));
+      assertThat((double) (times.get(1) - T0) / intervalMs).as(name).isBetween(0.85, 2.0);
+    }
   }
 
   @Test

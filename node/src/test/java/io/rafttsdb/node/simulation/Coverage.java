@@ -173,6 +173,7 @@ final class Coverage {
         .flatMap(Arrays::stream)
         .forEach(each -> all.add(name(each)));
     all.remove(name(AppendResult.Reason.OUT_OF_ORDER)); // only before cluster version 2, so rare
+    all.remove(name(AppendResult.Reason.TOO_MANY_REPLICAS)); // needs thousands of senders
     all.removeAll(counts.keySet());
     return all;
   }

@@ -201,7 +201,9 @@ public sealed interface AppendResult {
     METRIC_LIMIT("new series beyond the limit of a metric (max_global_series_per_metric)"),
     TENANT_LIMIT(
         "new series beyond the tenant's limit (max_series_per_tenant or its override; twice that with deleted series)"),
-    TOO_MANY_TENANTS("new tenant beyond the cluster's limit (max_tenants)");
+    TOO_MANY_TENANTS("new tenant beyond the cluster's limit (max_tenants)"),
+    TOO_MANY_REPLICAS(
+        "new HA replica beyond the limit on their names (give each server a name that lasts)");
 
     private final String words;
 

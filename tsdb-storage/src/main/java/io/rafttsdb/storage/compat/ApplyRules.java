@@ -145,6 +145,22 @@ public record ApplyRules(int version) {
     return version >= ClusterVersions.LATE_SAMPLES;
   }
 
+  /**
+   * Whether two samples of any HA sender correct the interval that is assumed for a new series.
+   * Before, only the owner's did.
+   */
+  public boolean guessesFirstInterval() {
+    return version >= ClusterVersions.LATE_SAMPLES;
+  }
+
+  /**
+   * Whether an HA sender for which no id is free is refused. Before, its samples were stored
+   * without deduplication.
+   */
+  public boolean refusesSurplusSenders() {
+    return version >= ClusterVersions.LATE_SAMPLES;
+  }
+
   /** Whether a series with only late samples is left out of the counts for the series limits. */
   public boolean discountsLateSeries() {
     return version >= ClusterVersions.LATE_SAMPLES;

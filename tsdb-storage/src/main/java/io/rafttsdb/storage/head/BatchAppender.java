@@ -135,6 +135,9 @@ final class BatchAppender {
     long rangeMs = settings.blockRangeMs();
     MemSeries series = existing;
     Sender sender = batch.sender(row);
+    if (sender != null && refuseWithoutId(series, sender, row)) {
+      return;
+    }
     if (series != null && sender != null) {
       takeOver(series, sender, row);
     }
@@ -212,6 +215,22 @@ final class BatchAppender {
       contents.stored(timestampMs);
       stored++;
     }
+  }
+
+  /** Refuses the row of a sender that can't be told from others, since it would double samples. */
+  private boolean refuseWithoutId(@Nullable MemSeries series, Sender sender, int row) {
+    if (!deduplicator.lacksId(
+        series,
+        () -> series == null ? batch.definition(row) : series.labels(),
+        sender.haSender())) {
+      return false;
+    }
+    for (int i = batch.sampleStart(row); i < batch.sampleEnd(row); i++) {
+      if (!batch.isStart(i)) {
+        refuse(row, i, Reason.TOO_MANY_REPLICAS);
+      }
+    }
+    return true;
   }
 
   private long markOf(@Nullable MemSeries series, int i) {

@@ -9,10 +9,12 @@ import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.compat.ApplyRules;
 import io.rafttsdb.storage.head.Ownership.Doubt;
 import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,6 +146,19 @@ final class Deduplicator {
         : histogram.isStale();
   }
 
+  /**
+   * Whether a sender must be refused, because it would need an id for a series and none is free.
+   */
+  boolean lacksId(@Nullable MemSeries series, Supplier<Labels> labels, HaSender sender) {
+    if (!rules.refusesSurplusSenders()
+        || !senders.isCrowded()
+        || (series != null && series.ownership() != null && !isOwnedByOther(series, sender))) {
+      return false;
+    }
+    TenantSettings tenants = settings.tenants();
+    return !senders.admits(tenants.isOn() ? tenants.tenantOf(labels.get()) : "", sender);
+  }
+
   /** Whether a series is owned by another sender. */
   boolean isOwnedByOther(MemSeries series, HaSender sender) {
     Ownership present = series.ownership();
@@ -237,7 +252,7 @@ final class Deduplicator {
       int assumedMs = (int) settings.failoverTimeoutMs();
       present =
           past.isEmpty()
-              ? Ownership.begun(id, assumedMs, isLegacy ? Doubt.NONE : Doubt.TOO_LONG)
+              ? Ownership.begun(id, assumedMs, firstDoubt())
               : Ownership.resumed(id, Deliveries.idOf(sender), past);
       if (rules.tracksDeliveries() && newestMs(series) > past.newestMs()) {
         present = present.withSampleOfNobody(newestMs(series), past.newestMs());
@@ -261,6 +276,13 @@ final class Deduplicator {
     } else {
       series.setOwnership(present.stored(newestMs, timestampMs, isRegular));
     }
+  }
+
+  private Doubt firstDoubt() {
+    if (rules.guessesFirstInterval()) {
+      return Doubt.GUESSED;
+    }
+    return isLegacy ? Doubt.NONE : Doubt.TOO_LONG;
   }
 
   /** Call before a sample without a sender is stored, which must not stretch a sender's run. */

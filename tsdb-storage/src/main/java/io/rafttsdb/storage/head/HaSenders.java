@@ -82,11 +82,10 @@ final class HaSenders {
     if (known != null) {
       return known;
     }
-    int id = used.nextClearBit(1);
-    if (id > ID_MAX
-        || (!tenant.isEmpty() && idsOfTenant.getOrDefault(tenant, 0) >= TENANT_IDS_MAX)) {
+    if (!hasFreeId(tenant)) {
       return NOBODY;
     }
+    int id = used.nextClearBit(1);
     Owner[] present = byId;
     if (id == present.length) {
       present = Arrays.copyOf(present, 2 * id);
@@ -97,6 +96,21 @@ final class HaSenders {
     use(id, owner);
     listed = null;
     return id;
+  }
+
+  /** Whether any tenant may lack a free id. */
+  boolean isCrowded() {
+    return ids.size() >= TENANT_IDS_MAX;
+  }
+
+  /** Whether {@link #enter} would give the sender an id. */
+  boolean admits(String tenant, HaSender sender) {
+    return ids.containsKey(new Owner(tenant, sender)) || hasFreeId(tenant);
+  }
+
+  private boolean hasFreeId(String tenant) {
+    return used.nextClearBit(1) <= ID_MAX
+        && (tenant.isEmpty() || idsOfTenant.getOrDefault(tenant, 0) < TENANT_IDS_MAX);
   }
 
   private void use(int id, Owner owner) {

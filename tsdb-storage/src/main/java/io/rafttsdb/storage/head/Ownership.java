@@ -46,11 +46,11 @@ record Ownership(
     NONE,
     /** An owner was late, and no two samples of one owner have been measured since. */
     TOO_SHORT,
-    /** The estimate is only assumed, or the last distance was under half of it. */
+    /** The estimate is from an earlier time, or the last distance was under half of it. */
     TOO_LONG,
     /**
-     * The estimate grew because owners were late in a row. Outages look the same, so two
-     * consecutive samples of any sender that are closer together replace it.
+     * The estimate is only assumed, or grew because owners were late in a row, as they also are in
+     * outages. So two consecutive samples of any sender that are closer together replace it.
      */
     GUESSED
   }

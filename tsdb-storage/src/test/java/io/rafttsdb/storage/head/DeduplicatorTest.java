@@ -3,6 +3,8 @@ package io.rafttsdb.storage.head;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.AppendResult.Applied;
+import io.rafttsdb.storage.api.AppendResult.Reason;
+import io.rafttsdb.storage.api.AppendResult.Refused;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.Settings;
@@ -274,17 +276,66 @@ final class DeduplicatorTest {
     assertThat(replicas.apply(head -> (Applied) head.append(backlog)).stored()).isEqualTo(2);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {OldVersions.DIGESTS, ClusterVersions.KNOWN})
-  void aSenderWithoutAFreeIdLosesNoSample(int version) {
+  private void useUpTheIds(int version) {
     begin(version);
     write("a", "m", T0, 1);
     for (int id = 2; id <= HaSenders.ID_MAX; id++) {
       assertThat(replicas.first().contents.senders.enter("", new HaSender("c", "r" + id)))
           .isEqualTo(id);
     }
+  }
+
+  @Test
+  void aSenderWithoutAFreeIdIsStoredInEarlierVersions() {
+    useUpTheIds(OldVersions.DIGESTS);
     assertThat(write("b", "m", T0 + HOUR, 1)).isEqualTo(1);
     assertThat(write("b", "m", T0 + HOUR + SCRAPE, 1)).isEqualTo(1);
+  }
+
+  @Test
+  void aSenderWithoutAFreeIdIsRefusedUntilACutFreesOne() {
+    useUpTheIds(ClusterVersions.KNOWN);
+    for (String name : List.of("m", "new")) {
+      assertThat(refusalsOf("b", Labels.of("__name__", name), T0 + 5 * HOUR))
+          .containsExactly(Reason.TOO_MANY_REPLICAS);
+      assertThat(write("a", name, T0 + 5 * HOUR, 1)).isEqualTo(1);
+    }
+    assertThat(scrapes("renamed", "a", 5 * HOUR, 1)).as("an owner needs no new id").isEqualTo(1);
+
+    assertThat(replicas.<CutResult>apply(head -> head.cut(T0 + 2 * HOUR, new Ulid(1, 1))))
+        .isInstanceOf(CutResult.Done.class);
+    assertThat(write("b", "m", T0 + 6 * HOUR, 1)).isEqualTo(1);
+  }
+
+  @Test
+  void onlyTheTenantThatHasUsedUpItsIdsIsRefused() throws IOException {
+    begin(ClusterVersions.KNOWN);
+    replicas.apply(head ->
+        head.configure(
+            new Settings(2 * HOUR, 12 * HOUR)
+                .with(Settings.REPLICA_LABEL, "__replica__")
+                .with(Settings.TENANT_LABEL, "tenant")));
+    for (int i = 0; i < HaSenders.TENANT_IDS_MAX; i++) {
+      assertThat(refusalsOf("r" + i, Labels.of("__name__", "m" + i, "tenant", "y"), T0)).isEmpty();
+    }
+    replicas.addRestoredCopy(directory);
+
+    assertThat(refusalsOf("b", Labels.of("__name__", "m", "tenant", "y"), T0))
+        .containsExactly(Reason.TOO_MANY_REPLICAS);
+    assertThat(refusalsOf("r0", Labels.of("__name__", "m", "tenant", "y"), T0)).isEmpty();
+    assertThat(storedOfPair("x", T0)).isEqualTo(1);
+  }
+
+  private List<Reason> refusalsOf(String replica, Labels series, long timestampMs) {
+    SampleBatch batch =
+        new SampleBatch.Builder()
+            .series(series)
+            .sender(new Sender(new HaSender("c", replica), false))
+            .sample(timestampMs, 1)
+            .build();
+    return replicas.apply(head -> (Applied) head.append(batch)).refused().stream()
+        .map(Refused::reason)
+        .toList();
   }
 
   @Test
