@@ -14,6 +14,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class HaCommandTest {
 
   private static final long SCRAPE_MS = 15_000;
+  private static final int PAIRS_AT_ONCE = 30;
 
   private static Program.Run asked(NodesInProcess nodes, String... words) {
     List<String> all = new ArrayList<>(List.of("ha"));
@@ -91,7 +96,24 @@ final class HaCommandTest {
       Program.Run ended = asked(nodes, "prefer", "a", "--cluster", "eu", "--for", "0s");
       assertThat(ended.out()).isEqualTo("no sender of eu is preferred any more\n");
       assertThat(asked(nodes).out()).doesNotContain("is preferred");
+
+      assertThatPreferencesAtOnceAllHold(nodes);
     }
+  }
+
+  private static void assertThatPreferencesAtOnceAllHold(NodesInProcess nodes) throws Exception {
+    List<Callable<Integer>> requests = new ArrayList<>();
+    for (int i = 0; i < PAIRS_AT_ONCE; i++) {
+      String path = "/api/v1/cluster/ha?replica=a&for=1h&cluster=c" + i;
+      requests.add(() -> nodes.post(0, path, new byte[0]).statusCode());
+    }
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<Integer> status : threads.invokeAll(requests)) {
+        assertThat(status.get()).isEqualTo(200);
+      }
+    }
+    assertThat(asked(nodes).out().lines().filter(line -> line.contains("is preferred")))
+        .hasSize(PAIRS_AT_ONCE);
   }
 
   @Test

@@ -36,7 +36,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -197,15 +196,11 @@ public final class HaEndpoint implements MetricSource {
     if (length.compareTo(PREFERENCE_MAX) > 0) {
       return HttpReply.text(400, "for: expected at most 7d, got " + time);
     }
-    Settings present = table.settings();
-    if (present == null) {
+    if (table.settings() == null) {
       return HttpReply.text(503, "this node is not ready: " + table.notReadyReason());
     }
     HaSender sender = new HaSender(cluster, name);
-    // This node may become the leader while the request waits, and has newer settings then.
-    return settings.change(
-        request,
-        () -> preferring(sender, length, Objects.requireNonNullElse(table.settings(), present)));
+    return settings.change(request, present -> preferring(sender, length, present));
   }
 
   private SettingsChange preferring(HaSender sender, Duration length, Settings present) {

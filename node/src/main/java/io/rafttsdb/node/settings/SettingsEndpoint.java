@@ -36,8 +36,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -226,7 +226,7 @@ public record SettingsEndpoint(
     // A leader of release 0.4.0 would check some changes again.
     HttpRequest confirmed =
         request.withParameters(rest).with(Confirmation.PARAMETER, List.of("true"));
-    HttpReply reply = change(confirmed, wanted::ofShards);
+    HttpReply reply = change(confirmed, _ -> wanted.ofShards());
     if (reply.status() == 200) {
       stored.accept(rest.keySet());
       markExplicit(SettingsTable.namesIn(wanted.ofShards()));
@@ -260,14 +260,22 @@ public record SettingsEndpoint(
     var _ = store.read(RuleSettings.PREFIX); // waits until this node has applied them
   }
 
-  /** Makes the change if this node leads, and otherwise forwards the request to the leader. */
-  public HttpReply change(HttpRequest request, Supplier<SettingsChange> change)
+  /**
+   * Makes a change if this node leads, and otherwise forwards the request to the leader. The change
+   * is derived from the leader's settings, and derived again if another one comes first.
+   */
+  public HttpReply change(HttpRequest request, Function<Settings, SettingsChange> edit)
       throws IOException, InterruptedException {
     // A second attempt could undo what another client has set since the first.
     try {
       return leaders.call(
           LeaderRequest.passed(Placement.HOME_SHARD, request, Repeat.NEVER, CHANGE_LIMIT),
-          leader -> configure(leader, change.get()));
+          leader -> {
+            Settings seen = leader.storage().settings();
+            return seen == null
+                ? askAgain("the cluster's settings are not initialized yet")
+                : configure(leader, edit.apply(seen), seen::equals);
+          });
     } catch (StoreUnavailable e) {
       return askAgain(String.valueOf(e.getMessage()));
     }
@@ -279,12 +287,7 @@ public record SettingsEndpoint(
     return leaders.call(
         LeaderRequest.asClient(
             Placement.HOME_SHARD, CHANGE.with(Confirmation.PARAMETER, true), typed),
-        leader -> configure(leader, change));
-  }
-
-  private @Nullable HttpReply configure(ShardReplica replica, SettingsChange wanted)
-      throws IOException, InterruptedException {
-    return configure(replica, wanted, _ -> true);
+        leader -> configure(leader, change, _ -> true));
   }
 
   /**
