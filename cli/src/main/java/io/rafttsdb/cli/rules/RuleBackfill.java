@@ -1,6 +1,7 @@
 package io.rafttsdb.cli.rules;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.cli.format.SampleBlocks;
 import io.rafttsdb.cli.rules.PastEvaluations.Slots;
 import io.rafttsdb.cli.terminal.Humanize;
@@ -8,7 +9,11 @@ import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.rules.file.Rule;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.Recorded.Result;
+import io.rafttsdb.promql.PromQl;
+import io.rafttsdb.promql.QueryLimits;
+import io.rafttsdb.promql.parse.ParseError;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Samples;
 import java.io.IOException;
 import java.net.http.HttpClient;
@@ -32,7 +37,6 @@ record RuleBackfill(
   boolean collect(SampleBlocks samples, Progress progress)
       throws IOException, InterruptedException {
     Rule rule = group.rules().get(place);
-    warnOfLaterInputs(rule, progress);
     PastEvaluations own = evaluations(rule);
     List<PastEvaluations> siblings =
         recording(place + 1, group.rules().size())
@@ -110,17 +114,41 @@ record RuleBackfill(
                     .equals(label.getValue()));
   }
 
-  /** Live, such a rule sees the results of the evaluation before. */
-  private void warnOfLaterInputs(Rule rule, Progress progress) {
-    List<String> words = List.of(rule.expr().split("[^\\w:]+", -1));
-    recording(place, group.rules().size())
-        .map(Rule::name)
-        .distinct()
-        .filter(words::contains)
-        .forEach(name ->
-            progress.say(
-                "warning: it reads "
-                    + name
-                    + ", which is not wholly backfilled yet, so its results may differ from live ones"));
+  /**
+   * Refuses a group in which a rule reads its own results or those of a later rule. Live, it sees
+   * those of the evaluation before, which a backfill has not stored yet.
+   */
+  static void check(RuleGroup group) throws Refused {
+    List<Rule> rules = group.rules().stream().filter(rule -> !rule.isAlert()).toList();
+    for (int reader = 0; reader < rules.size(); reader++) {
+      List<List<Matcher>> selectors = selectors(rules.get(reader));
+      for (int input = reader; input < rules.size(); input++) {
+        Labels fixed = group.recorded(rules.get(input), Labels.EMPTY);
+        if (selectors.stream().anyMatch(matchers -> mayMatch(matchers, fixed))) {
+          throw new Refused(
+              "has a group that a backfill would record wrongly, so nothing was stored: "
+                  + rules.get(reader).name()
+                  + (input == reader
+                      ? " reads its own results. Exclude them with a matcher, or move it to another group and backfill the rest"
+                      : " reads the later rule "
+                          + rules.get(input).name()
+                          + ". Put that rule first, or exclude its results with a matcher"));
+        }
+      }
+    }
+  }
+
+  private static List<List<Matcher>> selectors(Rule rule) {
+    try {
+      return PromQl.selectors(new PromQl(QueryLimits.DEFAULT).parse(rule.expr()));
+    } catch (ParseError e) {
+      return List.of(); // its evaluations report that
+    }
+  }
+
+  /** The other labels of a rule's results may have any value. */
+  private static boolean mayMatch(List<Matcher> matchers, Labels fixed) {
+    return matchers.stream()
+        .allMatch(each -> !fixed.has(each.name()) || each.matches(fixed.get(each.name())));
   }
 }

@@ -106,6 +106,7 @@ final class RulesBackfillCommand implements Callable<Integer>, ClusterOptions.Se
       throw new Refused(
           "has no group " + name + " in namespace " + namespace + ": see raft-tsdb rules list");
     }
+    RuleBackfill.check(group);
     boolean isAll = true;
     Map<String, String> settings = cluster.client().settings();
     Slots slots = slots(group, RuleSettings.DEFAULT.with(settings));

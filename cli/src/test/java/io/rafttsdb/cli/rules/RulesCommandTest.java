@@ -148,6 +148,17 @@ final class RulesCommandTest {
                 rules:
                   - {record: twice, expr: 2 * m, labels: {by: rule}}
                   - {record: thrice, expr: sum(twice) * 1.5}
+                  - {record: level, expr: m, labels: {of: one}}
+                  - {record: level, expr: 'sum(level{of="one"})', labels: {of: all}}
+              - name: own
+                rules:
+                  - {record: harmless, expr: m}
+                  - {record: total, expr: (total or 0 * m) + m}
+              - name: later
+                rules:
+                  - {record: harmless, expr: m}
+                  - {record: early, expr: '{__name__=~"lat."}'}
+                  - {record: late, expr: m}
             """);
     try (NodesInProcess nodes = new NodesInProcess(directory, 1, "admin-api = true")) {
       nodes.startAll();
@@ -182,6 +193,16 @@ final class RulesCommandTest {
       }
       assertThat(Program.run("rules", "backfill", "old", "x", "--start", "1h", "--url", url).out())
           .contains("has no group x in namespace old");
+
+      for (String group : List.of("own", "later")) {
+        Run refused = Program.run("rules", "backfill", "old", group, "--start", "1h", "--url", url);
+        assertThat(refused.exitCode()).isEqualTo(ExitCode.NOT_DONE);
+        assertThat(refused.out())
+            .contains(
+                group.equals("own") ? "total reads its own" : "early reads the later rule late");
+      }
+      assertThat(nodes.get(0, "/api/v1/query?query=harmless%5B2h%5D%20offset%205m").body())
+          .contains("\"result\":[]");
     }
   }
 
