@@ -380,7 +380,7 @@ final class StateRestore {
     String what = "rules " + namespace + whose;
     try {
       Request put = cluster.request("PUT", path + "/" + ClusterClient.escaped(namespace));
-      send(put.body(BodyPublishers.ofString(file, UTF_8)));
+      send(put.with("restored", true).body(BodyPublishers.ofString(file, UTF_8)));
       console.say(what + ": added");
       return true;
     } catch (Refused e) {

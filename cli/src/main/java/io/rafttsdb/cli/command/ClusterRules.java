@@ -1,7 +1,5 @@
 package io.rafttsdb.cli.command;
 
-import static java.net.HttpURLConnection.HTTP_ACCEPTED;
-
 import io.rafttsdb.node.rules.file.RuleChange;
 import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.file.RuleGroup;
@@ -23,27 +21,37 @@ public final class ClusterRules {
     return RuleNamespaces.parse(cluster.get(PATH));
   }
 
+  /** Sends a request that changes a namespace. */
+  @FunctionalInterface
+  public interface Sending {
+    void send(String namespace, ClusterClient.Request request)
+        throws IOException, InterruptedException;
+  }
+
   /**
    * Makes each namespace with a change as it is wanted, at once. The uploads come first, so that a
    * group that has moved keeps its alerts.
    */
   public static void change(
-      ClusterClient cluster, List<RuleChange> changes, SortedMap<String, List<RuleGroup>> wanted)
+      ClusterClient cluster,
+      List<RuleChange> changes,
+      SortedMap<String, List<RuleGroup>> wanted,
+      Sending sending)
       throws IOException, InterruptedException {
     List<String> namespaces = changes.stream().map(RuleChange::namespace).distinct().toList();
     for (String namespace : namespaces) {
       List<RuleGroup> groups = wanted.get(namespace);
       if (groups != null) {
-        cluster
-            .request("PUT", path(namespace))
-            .body(BodyPublishers.ofString(RuleFile.write(groups)))
-            .send()
-            .require(HTTP_ACCEPTED);
+        sending.send(
+            namespace,
+            cluster
+                .request("PUT", path(namespace))
+                .body(BodyPublishers.ofString(RuleFile.write(groups))));
       }
     }
     for (String namespace : namespaces) {
       if (!wanted.containsKey(namespace)) {
-        cluster.request("DELETE", path(namespace)).send().require(HTTP_ACCEPTED);
+        sending.send(namespace, cluster.request("DELETE", path(namespace)));
       }
     }
   }

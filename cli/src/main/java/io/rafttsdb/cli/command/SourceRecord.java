@@ -1,12 +1,8 @@
 package io.rafttsdb.cli.command;
 
 import static io.rafttsdb.cli.command.ClusterClient.escaped;
-import static java.net.HttpURLConnection.HTTP_ACCEPTED;
 
-import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.file.RuleGroup;
-import java.io.IOException;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -72,23 +68,5 @@ public record SourceRecord(String source, String place, Set<String> groups) {
       labels.put(PLACE, place);
     }
     return new RuleGroup(source, 0, -1, 0, labels, List.of());
-  }
-
-  /** Writes only its own group, since other sources may write theirs at the same time. */
-  public void replace(SourceRecord stored, ClusterClient cluster)
-      throws IOException, InterruptedException {
-    if (equals(stored)) {
-      return;
-    }
-    String path = ClusterRules.path(NAMESPACE);
-    if (groups.isEmpty()) {
-      cluster.request("DELETE", path + "/" + escaped(source)).send().require(HTTP_ACCEPTED);
-    } else {
-      cluster
-          .request("POST", path)
-          .body(BodyPublishers.ofString(RuleFile.writeGroup(asGroup())))
-          .send()
-          .require(HTTP_ACCEPTED);
-    }
   }
 }

@@ -63,6 +63,10 @@ import picocli.CommandLine.Parameters;
 public final class ApplyCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+  /** A try is lost only to another's change, and a source changes its record at most twice. */
+  private static final int TRIES_MAX = 100;
+
   private static final String DEFAULT_SOURCE = "default";
 
   @Parameters(
@@ -113,7 +117,7 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
     String printed = "";
     while (true) {
       try {
-        return apply(name, files);
+        return applyUndisturbed(name, files);
       } catch (Rejected | Refused | TooLarge | FileSystemException e) {
         throw e;
       } catch (IOException e) {
@@ -145,6 +149,20 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
       throw cluster.usage(place + " is a pipe: give its rules a name with --source");
     }
     return DEFAULT_SOURCE;
+  }
+
+  private int applyUndisturbed(String name, SourceFiles files)
+      throws IOException, InterruptedException {
+    for (int tries = 1; ; tries++) {
+      try {
+        return apply(name, files);
+      } catch (PlannedWrites.Overtaken e) {
+        if (tries == TRIES_MAX) {
+          throw e;
+        }
+        console.say("note: somebody else has changed the rules meanwhile, so apply starts again");
+      }
+    }
   }
 
   private int apply(String name, SourceFiles files) throws IOException, InterruptedException {
@@ -198,8 +216,7 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
         return ExitCode.NOT_DONE;
       }
       print(settings, present);
-      change(plan, changes, rulesMax);
-      print(changes);
+      change(plan, rulesMax);
       plan.claims().forEach(console::say);
     }
     if (settings.isEmpty() && changes.isEmpty() && plan.claims().isEmpty() && obstacles.isEmpty()) {
@@ -288,9 +305,9 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
     String tenant = cluster.tenant().orElse("");
     List<String> obstacles = new ArrayList<>(plan.conflicts());
     for (String namespace : changes.stream().map(RuleChange::namespace).distinct().toList()) {
-      check(tenant, namespace, plan.wanted().getOrDefault(namespace, List.of()), obstacles);
+      check(tenant, plan, namespace, plan.wanted().getOrDefault(namespace, List.of()), obstacles);
     }
-    check(tenant, SourceRecord.NAMESPACE, List.of(plan.meanwhile().asGroup()), obstacles);
+    check(tenant, plan, SourceRecord.NAMESPACE, List.of(plan.meanwhile().asGroup()), obstacles);
     if (plan.wantedCount() > Math.max(rulesMax, plan.presentCount())) {
       obstacles.add(
           "tenant "
@@ -306,9 +323,14 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
   }
 
   private static void check(
-      String tenant, String namespace, List<RuleGroup> groups, List<String> obstacles) {
+      String tenant,
+      RulePlan plan,
+      String namespace,
+      List<RuleGroup> groups,
+      List<String> obstacles) {
     try {
-      RuleNamespaces.check(tenant, namespace, groups);
+      RuleNamespaces.check(
+          tenant, namespace, groups, plan.present().getOrDefault(namespace, List.of()));
     } catch (IllegalArgumentException e) {
       obstacles.add("namespace " + namespace + ": " + e.getMessage());
     }
@@ -343,19 +365,13 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
         .collect(joining(", ", DeclaredSettings.CONFIRM + ": {", "}"));
   }
 
-  private void change(RulePlan plan, List<RuleChange> changes, long rulesMax)
-      throws IOException, InterruptedException {
-    plan.meanwhile().replace(plan.before(), cluster.client());
-    // A tenant near its limit needs the room first.
-    boolean isTight = plan.peakCount() > rulesMax;
-    List<RuleChange> first =
-        changes.stream().filter(each -> isTight && plan.growthOf(each.namespace()) < 0).toList();
-    ClusterRules.change(cluster.client(), first, plan.wanted());
-    ClusterRules.change(
-        cluster.client(),
-        changes.stream().filter(each -> !first.contains(each)).toList(),
-        plan.wanted());
-    plan.after().replace(plan.meanwhile(), cluster.client());
+  private void change(RulePlan plan, long rulesMax) throws IOException, InterruptedException {
+    PlannedWrites writes = new PlannedWrites(cluster.client(), plan);
+    try {
+      writes.carryOut(rulesMax);
+    } finally {
+      print(writes.made());
+    }
   }
 
   private void print(Map<String, String> settings, Map<String, String> before) {

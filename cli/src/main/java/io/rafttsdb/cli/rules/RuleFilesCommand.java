@@ -1,5 +1,7 @@
 package io.rafttsdb.cli.rules;
 
+import static java.net.HttpURLConnection.HTTP_ACCEPTED;
+
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterRules;
 import io.rafttsdb.cli.command.CommandConsole;
@@ -62,7 +64,8 @@ abstract class RuleFilesCommand implements Callable<Integer>, ClusterOptions.Act
     }
     List<RuleChange> changes = RuleChange.between(present, wanted);
     if (changesCluster()) {
-      ClusterRules.change(cluster.client(), changes, wanted);
+      ClusterRules.change(
+          cluster.client(), changes, wanted, (_, request) -> request.send().require(HTTP_ACCEPTED));
     }
     RulesCommand.print(console, changes, json);
     return ExitCode.OK;

@@ -9,6 +9,7 @@ import io.rafttsdb.node.rules.file.RuleFile.RuleError.Fault;
 import io.rafttsdb.node.rules.file.RuleFiles;
 import io.rafttsdb.node.rules.file.RuleFiles.Found;
 import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.RuleNamespaces;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -63,6 +64,8 @@ final class RulesCheckCommand implements Callable<Integer> {
   private static boolean check(Path file, PrintWriter out) {
     try {
       SortedMap<String, Found> found = RuleFiles.find(List.of(file), _ -> false);
+      found.forEach((namespace, each) ->
+          RuleNamespaces.checkNames("", namespace, each.document().groups(), List.of()));
       List<RuleGroup> groups = new ArrayList<>();
       for (Found each : found.values()) {
         for (Fault warning : each.document().warnings()) {
@@ -81,6 +84,8 @@ final class RulesCheckCommand implements Callable<Integer> {
       return true;
     } catch (ConfigError e) {
       String.valueOf(e.getMessage()).lines().map(Terminal::escaped).forEach(out::println);
+    } catch (IllegalArgumentException e) {
+      out.println(Terminal.escaped(file + ": " + e.getMessage()));
     } catch (IOException e) {
       out.println(Terminal.escaped(CommandErrors.text(e)));
     }

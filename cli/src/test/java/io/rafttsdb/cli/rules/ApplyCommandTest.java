@@ -2,6 +2,7 @@ package io.rafttsdb.cli.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -13,6 +14,8 @@ import io.rafttsdb.cli.command.SourceRecord;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.RuleNamespaces;
+import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.api.Transaction.Change;
 import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,7 +30,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -57,6 +63,9 @@ final class ApplyCommandTest {
   /** The number of the one that the node carries out, but whose answer gets lost. */
   private volatile int lostWrite;
 
+  /** What somebody else does just before the next request for a change of this path arrives. */
+  private final Map<String, Callable<?>> rivals = new ConcurrentHashMap<>();
+
   private NodesInProcess nodes;
   private HttpServer proxy;
 
@@ -81,6 +90,11 @@ final class ApplyCommandTest {
   private void pass(HttpExchange exchange) throws IOException {
     try (exchange) {
       String method = exchange.getRequestMethod();
+      Callable<?> rival =
+          method.equals("GET") ? null : rivals.remove(exchange.getRequestURI().getPath());
+      if (rival != null) {
+        assertThatCode(rival::call).doesNotThrowAnyException();
+      }
       HttpRequest.Builder request =
           HttpRequest.newBuilder(nodes.uri(0, exchange.getRequestURI().toString()))
               .method(method, BodyPublishers.ofByteArray(exchange.getRequestBody().readAllBytes()));
@@ -198,6 +212,80 @@ final class ApplyCommandTest {
     byHand("jobs", "{name: own, rules: [{record: own, expr: up}]}");
     apply(ExitCode.OK);
     assertThat(loaded()).contains("jobs/own");
+  }
+
+  /** Has another apply, which passes no proxy, come just before a change of the namespace. */
+  private void applyBefore(String namespace, String text, String source) throws IOException {
+    String file = file("rival.yaml", "namespace: jobs\n" + text);
+    String url = "--url=" + nodes.uri(0, "");
+    rivals.put(
+        ClusterRules.path(namespace),
+        () -> assertThat(Program.run("apply", file, "--source", source, url).exitCode()).isZero());
+  }
+
+  @Test
+  void whatOthersChangeMeanwhileIsNeitherDeletedNorUndone() throws Exception {
+    file("git/jobs.yaml", groups("own"));
+    applyBefore("jobs", groups("other"), "team");
+    apply(ExitCode.OK, "--source", "git");
+    assertThat(loaded()).containsExactlyInAnyOrder("jobs/own", "jobs/other");
+
+    file("git/jobs.yaml", groups("own", "more"));
+    applyBefore("jobs", "groups: []", "team");
+    apply(ExitCode.OK, "--source", "git");
+    assertThat(loaded()).containsExactlyInAnyOrder("jobs/own", "jobs/more");
+
+    file("git/jobs.yaml", "groups: []");
+    byte[] hand = "{name: hand, rules: [{record: hand, expr: up}]}".getBytes(UTF_8);
+    rivals.put(ClusterRules.path("jobs"), () -> nodes.post(0, ClusterRules.path("jobs"), hand));
+    apply(ExitCode.OK, "--source", "git");
+    assertThat(loaded()).containsExactly("jobs/hand");
+    assertThat(SourceRecord.allIn(rules())).isEmpty();
+  }
+
+  @Test
+  void theRecordsStayRightWhenSourcesAreAppliedAtOnce() throws Exception {
+    file("git/jobs.yaml", groups("a"));
+    applyBefore(SourceRecord.NAMESPACE, groups("a"), "team");
+    assertThat(apply(ExitCode.NOT_DONE, "--source", "git")).contains("belongs to the source team");
+
+    // The group is removed while it is being adopted.
+    applyBefore(SourceRecord.NAMESPACE, "groups: []", "team");
+    apply(ExitCode.OK, "--source", "git", "--adopt");
+    assertThat(loaded()).containsExactly("jobs/a");
+
+    // Another run of the same source makes a group, which must not be left without a source.
+    file("git/jobs.yaml", groups("a", "b"));
+    applyBefore(SourceRecord.NAMESPACE, groups("a", "c"), "git");
+    apply(ExitCode.OK, "--source", "git");
+    assertThat(loaded()).containsExactlyInAnyOrder("jobs/a", "jobs/b");
+  }
+
+  @Test
+  void namesThatAreTooLongAreRefusedUnlessTheyAreRestored() throws Exception {
+    var _ = nodes.write(0, "m", System.currentTimeMillis(), 1, NodesInProcess.LIMIT);
+    String group = "{name: " + "n".repeat(1_100) + ", rules: []}";
+    String jobs = file("git/jobs.yaml", "groups: [" + group + "]");
+    assertThat(apply(ExitCode.NOT_DONE)).contains("shorten them", "nothing was changed");
+    assertThat(run(ExitCode.NOT_DONE, "rules", "load", jobs)).contains("shorten them");
+    assertThat(Program.run("rules", "check", jobs).out()).contains("shorten them");
+    assertThat(rules()).isEmpty();
+
+    Change stored = new Change("rules/jobs", "groups: [" + group + "]");
+    Transaction ofEarlierRelease = new Transaction(List.of(), List.of(stored), null);
+    var _ = nodes.replica(0).orElseThrow().proposals().commit(ofEarlierRelease).get();
+    String backups = Files.createDirectory(directory.resolve("backups")).toString();
+    run(ExitCode.OK, "backup", "--to", backups);
+    nodes.close();
+    nodes =
+        new NodesInProcess(Files.createDirectory(directory.resolve("new")), 1, "admin-api = true");
+    nodes.startAll();
+    nodes.awaitReady(0);
+    run(ExitCode.OK, "restore", "--from", backups, "--latest");
+
+    file("git/jobs.yaml", groups("a"));
+    apply(ExitCode.OK);
+    assertThat(rules().get("jobs")).hasSize(2);
   }
 
   @Test

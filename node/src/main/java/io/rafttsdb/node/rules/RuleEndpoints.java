@@ -26,13 +26,14 @@ import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.io.IOException;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 
 /**
  * Mimir's ruler API, which mimirtool, Alloy and Grafana use to read and change rules: {@code
@@ -49,6 +50,9 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
    * route of tenants: behind a proxy that sets their header, they all look like admins.
    */
   private static final String RESTORE = "/api/v1/cluster/tenant-rules";
+
+  /** An apply names the namespace that it changes, and that of the sources' records. */
+  private static final int EXPECTED_MAX = 2;
 
   private static final String YAML = "application/yaml";
 
@@ -136,6 +140,8 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
             "reading the rules " + e.getMessage() + " (--query.timeout): split the namespace");
       } catch (RequestCanceled e) {
         return HttpReply.unavailable(String.valueOf(e.getMessage()));
+      } catch (RuleStore.Outdated e) {
+        return HttpReply.text(412, String.valueOf(e.getMessage()));
       } catch (IllegalArgumentException e) {
         return HttpReply.text(400, String.valueOf(e.getMessage()));
       }
@@ -222,7 +228,22 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
   }
 
   private static Target target(HttpRequest request, String namespace) {
-    return new Target(request.tenant(), namespace, false);
+    // A tenant must not lift its own limits, so its restore has another route.
+    boolean isRestored = request.tenant().isEmpty() && "true".equals(request.parameter("restored"));
+    return new Target(request.tenant(), namespace, isRestored, expected(request));
+  }
+
+  private static Map<String, String> expected(HttpRequest request) {
+    Map<String, String> digests = new HashMap<>();
+    for (String each : request.parameterValues("unchanged")) {
+      String[] parts = each.split(":", 2);
+      if (parts.length < 2 || digests.size() == EXPECTED_MAX) {
+        throw new IllegalArgumentException(
+            "unchanged: expected DIGEST:NAMESPACE, at most " + EXPECTED_MAX + " times");
+      }
+      digests.put(parts[1], parts[0]);
+    }
+    return digests;
   }
 
   private static HttpReply noGroup() {
@@ -273,7 +294,7 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
       throw new IllegalArgumentException("expected the path " + RESTORE + "/TENANT/NAMESPACE");
     }
     return replace(
-        new Target(names.getFirst(), namespace(names.subList(1, names.size())), true),
+        new Target(names.getFirst(), namespace(names.subList(1, names.size())), true, Map.of()),
         request,
         budget);
   }
@@ -283,19 +304,16 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
     List<RuleGroup> wanted = parse(request, budget, RuleFile::parse);
     List<RuleGroup> present =
         ofNamespace(target.tenant(), target.namespace()).stream().map(StoredGroup::group).toList();
-    Set<String> gone = new HashSet<>();
-    present.forEach(group -> gone.add(group.name()));
-    wanted.forEach(group -> gone.remove(group.name()));
-    List<RuleGroup> changed = wanted.stream().filter(group -> !present.contains(group)).toList();
-    if (gone.isEmpty() && changed.isEmpty()) {
+    if (Set.copyOf(present).equals(Set.copyOf(wanted))) {
       return accepted();
     }
+    Set<String> names = wanted.stream().map(RuleGroup::name).collect(Collectors.toSet());
     store.change(
         target,
         budget,
         groups -> {
-          groups.keySet().removeAll(gone);
-          changed.forEach(group -> groups.put(group.name(), group));
+          groups.keySet().retainAll(names);
+          wanted.forEach(group -> groups.put(group.name(), group));
         });
     return accepted();
   }

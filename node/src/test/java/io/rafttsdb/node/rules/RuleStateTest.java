@@ -3,9 +3,11 @@ package io.rafttsdb.node.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.state.Alert;
 import io.rafttsdb.node.rules.state.GroupStatus;
 import io.rafttsdb.node.rules.state.Parsed;
+import io.rafttsdb.node.rules.state.RuleNamespaces;
 import io.rafttsdb.node.rules.state.StoredAlerts;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.KeyValue;
@@ -33,6 +35,15 @@ final class RuleStateTest {
     GroupStatus status = JsonRecords.read(SLOT, GroupStatus.class);
     assertThat(status.rules().getFirst().results()).isEqualTo(7);
     assertThat(JsonRecords.toLine(status)).isEqualTo(SLOT);
+  }
+
+  /** An apply of one release could never write to nodes of another that compute it differently. */
+  @Test
+  void theDigestOfANamespaceStaysTheSame() {
+    String file =
+        "groups: [{name: b, interval: 60s, rules: []}, {name: a, rules: [{record: r, expr: up}]}]";
+    assertThat(RuleNamespaces.digest(RuleFile.parse(file)))
+        .isEqualTo("69ee0e5aa01dda0788b381f80fa6ce011dd7c3871ebbf361df9c53047affe9b2");
   }
 
   @Test

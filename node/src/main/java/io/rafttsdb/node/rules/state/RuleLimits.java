@@ -32,14 +32,18 @@ record RuleLimits(long memoryBytesMax) {
     }
   }
 
-  /** Of a tenant's group. Its status repeats these names, uncompressed, in the shared store. */
-  static void check(GroupKey key, RuleGroup group) {
+  /** The names are part of the keys under which a group's results are stored. */
+  static void checkNames(GroupKey key) {
     if (key.slotKey().length() > KEY_LENGTH_MAX) {
       throw new IllegalArgumentException(
           "the names of a group and its namespace may have about "
               + KEY_LENGTH_MAX
               + " characters when percent-encoded: shorten them");
     }
+  }
+
+  /** A group's status repeats its metrics' names, uncompressed, in the shared store. */
+  static void checkOfTenant(RuleGroup group) {
     if (group.records().stream().anyMatch(name -> name.length() > METRIC_LENGTH_MAX)) {
       throw new IllegalArgumentException(
           "group \""

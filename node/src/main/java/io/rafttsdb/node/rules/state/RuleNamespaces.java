@@ -10,14 +10,21 @@ import io.rafttsdb.node.yaml.YamlTree;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.Sha256;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.security.MessageDigest;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.NodeTuple;
@@ -71,17 +78,45 @@ public final class RuleNamespaces {
    * Makes those of a node's checks that depend only on the namespace itself.
    *
    * @param tenant empty for the operator
+   * @param stored the groups that the namespace has now
    * @throws IllegalArgumentException if a node would refuse to store these groups
    */
-  public static void check(String tenant, String namespace, List<RuleGroup> groups) {
+  public static void check(
+      String tenant, String namespace, List<RuleGroup> groups, List<RuleGroup> stored) {
     if (isUnreadable(groups)) {
       throw new IllegalArgumentException(StoredNamespace.REFUSAL);
     }
     List<RuleGroup> _ = RuleFile.parseStored(RuleFile.write(groups), RequestBudget.UNLIMITED);
+    checkNames(tenant, namespace, groups, stored);
     if (!tenant.isEmpty()) {
-      groups.forEach(
-          group -> RuleLimits.check(new GroupKey(tenant, namespace, group.name()), group));
+      groups.forEach(RuleLimits::checkOfTenant);
     }
+  }
+
+  /**
+   * Throws an IllegalArgumentException if a new group's names are too long. Those that an earlier
+   * release has stored pass, so that their namespace can still be changed.
+   */
+  public static void checkNames(
+      String tenant, String namespace, Collection<RuleGroup> groups, List<RuleGroup> stored) {
+    Set<String> known = stored.stream().map(RuleGroup::name).collect(Collectors.toSet());
+    for (RuleGroup group : groups) {
+      if (!known.contains(group.name())) {
+        RuleLimits.checkNames(new GroupKey(tenant, namespace, group.name()));
+      }
+    }
+  }
+
+  /**
+   * Identifies a namespace's groups, in any order. The command line and the nodes must agree on it,
+   * also across releases.
+   */
+  public static String digest(Collection<RuleGroup> groups) {
+    MessageDigest hash = Sha256.newDigest();
+    groups.stream()
+        .sorted(Comparator.comparing(RuleGroup::name))
+        .forEach(group -> hash.update(RuleFile.writeGroup(group).getBytes(UTF_8)));
+    return HexFormat.of().formatHex(hash.digest());
   }
 
   /** Writes one namespace at a time, so that the memory for the largest is enough. */

@@ -243,9 +243,21 @@ public final class RuleStore implements MetricSource {
    * A namespace to change.
    *
    * @param isRestored whether its rules come from a backup, which may exceed a lowered limit on
-   *     their number
+   *     their number, and the limit on names
+   * @param expected the {@linkplain RuleNamespaces#digest digests} that namespaces of the same
+   *     tenant must have when the change is made
    */
-  public record Target(String tenant, String namespace, boolean isRestored) {}
+  public record Target(
+      String tenant, String namespace, boolean isRestored, Map<String, String> expected) {}
+
+  /** A namespace is not as a change has expected. */
+  public static final class Outdated extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Outdated(String namespace) {
+      super("the namespace " + namespace + " has changed since it was read: read it again");
+    }
+  }
 
   /**
    * Changes the groups of a namespace atomically. {@code edit} gets them by name, in order, and
@@ -253,6 +265,7 @@ public final class RuleStore implements MetricSource {
    *
    * @throws IllegalArgumentException if the namespace or the store is full, or the rules would
    *     exceed one of the {@link RuleLimits}
+   * @throws Outdated if a namespace is not as the target expects
    */
   public void change(Target target, RequestBudget budget, Consumer<Map<String, RuleGroup>> edit)
       throws StoreUnavailable, InterruptedException {
@@ -279,7 +292,7 @@ public final class RuleStore implements MetricSource {
       FileVersions versions = FileVersions.read(store, key);
       Transaction ofGroups =
           transaction(
-              new Target("", namespace, false),
+              new Target("", namespace, false, Map.of()),
               RequestBudget.UNLIMITED,
               groups -> edit.accept(groups, versions));
       List<Condition> conditions = new ArrayList<>(ofGroups.conditions());
@@ -314,6 +327,7 @@ public final class RuleStore implements MetricSource {
     // First, so that the rules are at least as new as the guard.
     Condition guard = unchanged(guardKey, withKey(guardKey, store.read(guardKey)));
     Optional<KeyValue> present = withKey(key, store.applied(key));
+    List<Condition> conditions = conditions(target, present, budget);
     Namespace before = present.map(parsed::of).orElse(Namespace.NONE);
     Map<String, RuleGroup> groups = new LinkedHashMap<>();
     before.groups().forEach(each -> groups.put(each.name(), each));
@@ -321,22 +335,21 @@ public final class RuleStore implements MetricSource {
     if (groups.values().stream().anyMatch(StoredNamespace::isUnreadable)) {
       throw new IllegalArgumentException(StoredNamespace.REFUSAL);
     }
+    if (!target.isRestored) {
+      RuleNamespaces.checkNames(tenant, target.namespace, groups.values(), before.groups());
+    }
     All all = all();
     limits.checkMemory(Size.of(groups.values(), 0).minus(before.size()), all.size());
     String text = groups.isEmpty() ? null : readable(List.copyOf(groups.values()), budget);
     if (tenant.isEmpty()) {
-      return new Transaction(
-          List.of(unchanged(key, present)), List.of(new Change(key, text)), null);
+      return new Transaction(conditions, List.of(new Change(key, text)), null);
     }
 
     if (!tenants().isOn()) {
       throw new IllegalArgumentException(
           "this cluster has no tenants: the setting tenant_label is not set");
     }
-    groups
-        .values()
-        .forEach(
-            group -> RuleLimits.check(new GroupKey(tenant, target.namespace, group.name()), group));
+    groups.values().forEach(RuleLimits::checkOfTenant);
     String value = text == null ? null : StoredNamespace.compressed(text);
     Size more =
         Size.of(groups.values(), value == null ? 0 : key.length() + value.length())
@@ -348,13 +361,37 @@ public final class RuleStore implements MetricSource {
       limits.checkTenant(tenant, rulesMax, more, own, all.sizeOfTenants);
     }
     boolean hasRules = own.plus(more).groups() > 0;
+    conditions.addFirst(guard);
     return new Transaction(
-        List.of(guard, unchanged(key, present)),
+        conditions,
         List.of(
             new Change(key, value),
             new Change(guardKey, hasRules ? "yes" : null),
             new Change(CHANGED, "yes")),
         null);
+  }
+
+  /** Makes apply check that the target, and the namespaces that it expects, are as they are now. */
+  private List<Condition> conditions(
+      Target target, Optional<KeyValue> ofTarget, RequestBudget budget) {
+    List<Condition> conditions = new ArrayList<>();
+    conditions.add(unchanged(KeyKind.RULES.key(target.tenant, target.namespace), ofTarget));
+    target.expected.forEach((namespace, digest) -> {
+      Optional<KeyValue> value = ofTarget;
+      if (!namespace.equals(target.namespace)) {
+        String key = KeyKind.RULES.key(target.tenant, namespace);
+        value = withKey(key, store.applied(key));
+        conditions.add(unchanged(key, value));
+      }
+      List<RuleGroup> groups = value.map(parsed::of).orElse(Namespace.NONE).groups();
+      try (ScopedBudget writing = new ScopedBudget(budget)) {
+        writing.charge(RuleFile.writingBytes(groups));
+        if (!RuleNamespaces.digest(groups).equals(digest)) {
+          throw new Outdated(namespace);
+        }
+      }
+    });
+    return conditions;
   }
 
   private static Condition unchanged(String key, Optional<KeyValue> present) {
@@ -389,7 +426,8 @@ public final class RuleStore implements MetricSource {
    * Seeds the cluster with its first rules. Returns false if it has rules or was seeded before, so
    * that deleted rules don't come back.
    *
-   * @throws IllegalArgumentException if they don't fit into one log entry, which no retry changes
+   * @throws IllegalArgumentException if a name is too long or they don't fit into one log entry,
+   *     which no retry changes
    */
   public boolean fill(SortedMap<String, List<RuleGroup>> namespaces)
       throws StoreUnavailable, InterruptedException {
@@ -405,6 +443,7 @@ public final class RuleStore implements MetricSource {
     conditions.add(new Condition(FILLED, KeyValue.ABSENT));
     values.add(new Change(FILLED, "yes"));
     namespaces.forEach((namespace, groups) -> {
+      RuleNamespaces.checkNames("", namespace, groups, List.of());
       String key = KeyKind.RULES.key("", namespace);
       conditions.add(new Condition(key, KeyValue.ABSENT));
       values.add(new Change(key, readable(groups, RequestBudget.UNLIMITED)));
