@@ -1,10 +1,12 @@
 package io.rafttsdb.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.testing.Slow;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -93,6 +95,29 @@ final class ImportAgainTest {
     cluster.ran("snapshot");
   }
 
+  private HttpResponse<String> write(String... lines) throws Exception {
+    byte[] body = (String.join("\n", lines) + "\n").getBytes(UTF_8);
+    return cluster.nodes.post(0, "/api/v1/import/prometheus", body, "Content-Type", "text/plain");
+  }
+
+  @Test
+  void aWriteIsNotAcknowledgedWhileTheBlockOfItsTimeIsDamaged() throws Exception {
+    cluster.ran("import", cluster.file(List.of(line("m", 0, 1))));
+    cluster.write("current", 1);
+    String block = cluster.blocks().getFirst().ulid();
+    String backup = backup();
+    cluster.damage(0, block);
+
+    HttpResponse<String> unchecked = write(line("m", 0, 2));
+    assertThat(unchecked.statusCode()).isEqualTo(503);
+    assertThat(unchecked.body()).contains(block, "import a backup", "drop-block");
+    assertThat(write(line("m", 1, 3)).statusCode()).as("another time").isEqualTo(204);
+
+    assertThat(cluster.ran("import", backup)).contains("1 repaired");
+    assertThat(write(line("m", 0, 2)).statusCode()).isEqualTo(400);
+    assertThat(cluster.values("m")).containsExactly("1", "3");
+  }
+
   @Test
   void anIncompleteBackupIsReported() throws Exception {
     cluster.ran("import", cluster.file(List.of(line("m", 0, 1), line("m", 64, 2))));
@@ -113,8 +138,9 @@ final class ImportAgainTest {
   @Test
   void aBackupWhoseBlocksDisagreeIsIntact() throws Exception {
     long nowMs = System.currentTimeMillis();
-    cluster.ran("import", cluster.file(List.of("m 9 " + (nowMs - 2000), "m 9 " + nowMs)));
     var _ = cluster.nodes.write(0, "m", nowMs, 1, NodesInProcess.LIMIT);
+    String file = cluster.file(List.of("m 9 " + (nowMs - 2000), "m 9 " + nowMs));
+    cluster.ran("import", file, "--accept-loss");
     assertThat(cluster.values("m")).containsExactly("9", "1");
     String backup = backup();
     cluster.close();

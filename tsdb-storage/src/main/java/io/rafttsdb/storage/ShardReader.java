@@ -180,8 +180,7 @@ public interface ShardReader {
 
   /**
    * Apply does not see the samples that have left the Head. This compares a batch that has just
-   * been applied with those samples, and corrects its refusals. Fails as {@link #select} does,
-   * except that it skips the times of a block that can't be read.
+   * been applied with those samples, and corrects its refusals. Fails as {@link #select} does.
    */
   AppendResult.Applied compareWithEarlierValues(
       SampleBatch batch, AppendResult.Applied applied, RequestBudget budget);

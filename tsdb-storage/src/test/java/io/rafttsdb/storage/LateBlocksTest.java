@@ -2,6 +2,7 @@ package io.rafttsdb.storage;
 
 import static io.rafttsdb.storage.BlockShard.RANGE_MS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -9,6 +10,7 @@ import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.LateStats;
 import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Seal;
@@ -185,14 +187,17 @@ class LateBlocksTest {
   }
 
   @Test
-  void aLostBlockLeavesOnlyTheSamplesOfItsTimeUncompared() throws Exception {
+  void aLostBlockFailsOnlyTheComparisonsOfItsTime() throws Exception {
     shard.raiseVersionTo(ClusterVersions.LATE_SAMPLES);
     var _ = shard.block(0);
     Ulid lost = shard.block(1);
     var _ = shard.block(2);
     shard.store.remove(lost);
 
-    assertThat(refusedAt("a", 9, 0, RANGE_MS, 2 * RANGE_MS)).containsExactly(0, 2);
+    assertThat(refusedAt("a", 9, 0, 2 * RANGE_MS)).containsExactly(0, 1);
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThatThrownBy(() -> refusedAt("a", 9, RANGE_MS)).isInstanceOf(MissingBlock.class);
+    }
   }
 
   /** Writes a series as a leader does, by its ref if it has one. Returns the refused samples. */

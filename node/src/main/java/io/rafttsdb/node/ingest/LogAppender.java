@@ -440,6 +440,13 @@ final class LogAppender {
       return storage.isReleased()
           ? new AppendResult.Sealed()
           : compared; // it may have seen nothing
+    } catch (QueryFailure.MissingBlock e) {
+      throw new TimeoutException(
+          "can't compare the old samples of this request with block "
+              + e.ulid()
+              + ", which the leader can't read now. Retrying is safe, and succeeds once it has the"
+              + " block again. If `raft-tsdb drop-block` lists the block as lost, import a backup"
+              + " that has it, or drop it");
     } catch (QueryFailure e) {
       throw new TimeoutException(
           "can't compare the old samples of this request with the stored ones now, and retrying is safe: "

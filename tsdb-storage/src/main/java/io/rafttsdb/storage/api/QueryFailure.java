@@ -72,6 +72,8 @@ public abstract sealed class QueryFailure extends RuntimeException {
    */
   public static final class MissingBlock extends QueryFailure {
 
+    private final transient Ulid ulid;
+
     /** The reason describes the block's state on this node. */
     public MissingBlock(Ulid ulid, String reason) {
       super(
@@ -82,6 +84,11 @@ public abstract sealed class QueryFailure extends RuntimeException {
               + "; this node restores it automatically; query another node meanwhile. If no"
               + " node has"
               + " it, see `raft-tsdb drop-block --help`");
+      this.ulid = ulid;
+    }
+
+    public Ulid ulid() {
+      return ulid;
     }
   }
 }

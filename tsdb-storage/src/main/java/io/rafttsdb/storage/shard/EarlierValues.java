@@ -3,9 +3,7 @@ package io.rafttsdb.storage.shard;
 import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.api.AppendResult.Unordered;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
-import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
-import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Labels;
@@ -87,8 +85,7 @@ public final class EarlierValues {
   }
 
   /**
-   * Corrects the refusals, and leaves the other counts as apply has them. Fails as a query does,
-   * except that apply's verdict stands where a part can't be read.
+   * Corrects the refusals, and leaves the other counts as apply has them. Fails as a query does.
    */
   public static Applied compare(
       ShardQuerier queries, SampleBatch batch, Applied applied, RequestBudget budget) {
@@ -110,13 +107,8 @@ public final class EarlierValues {
     }
     for (Stretch stretch : stretches.values()) {
       List<Row> rows = stretch.rows;
-      try {
-        for (int from = 0; from < rows.size(); from += PORTION_ROWS) {
-          compare(stretch, rows.subList(from, Math.min(rows.size(), from + PORTION_ROWS)));
-        }
-      } catch (MissingBlock | UnreadableChunks _) {
-        // The samples are stored. If the sender had to retry until the part is back, its newer
-        // samples would wait behind these, and be lost when its buffer is full.
+      for (int from = 0; from < rows.size(); from += PORTION_ROWS) {
+        compare(stretch, rows.subList(from, Math.min(rows.size(), from + PORTION_ROWS)));
       }
       budget.release((long) ROW_BYTES * rows.size());
     }
