@@ -136,6 +136,21 @@ final class ImportAgainTest {
   }
 
   @Test
+  void aWriteDoesNotReplaceTheNewestImportedValue() throws Exception {
+    long nowMs = System.currentTimeMillis();
+    cluster.ran("import", cluster.file(List.of("a 1 " + nowMs, "b 1 " + nowMs, "c 1 " + nowMs)));
+
+    assertThat(write("a 2 " + nowMs).statusCode()).isEqualTo(400);
+    for (int attempt = 0; attempt < 2; attempt++) {
+      HttpResponse<String> answer =
+          write("b 2 " + nowMs, "b 3 " + (nowMs + 1), "c 1 " + nowMs, "d 4 " + nowMs);
+      assertThat(answer.statusCode()).isEqualTo(400);
+      assertThat(answer.body()).containsOnlyOnce("duplicate sample").contains("=\"b\"");
+    }
+    assertThat(cluster.values("{__name__=~\"[a-d]\"}")).containsExactly("1", "1", "3", "1", "4");
+  }
+
+  @Test
   void aBackupWhoseBlocksDisagreeIsIntact() throws Exception {
     long nowMs = System.currentTimeMillis();
     var _ = cluster.nodes.write(0, "m", nowMs, 1, NodesInProcess.LIMIT);

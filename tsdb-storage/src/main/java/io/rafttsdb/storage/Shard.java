@@ -66,6 +66,7 @@ import io.rafttsdb.storage.snapshot.LoadedSnapshot;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -945,6 +946,16 @@ public final class Shard implements ShardReader, Closeable {
   public AppendResult.Applied compareWithEarlierValues(
       SampleBatch batch, AppendResult.Applied applied, RequestBudget budget) {
     return EarlierValues.compare(state.queries(), batch, applied, budget);
+  }
+
+  @Override
+  public BitSet inOrderOverImports(SampleBatch batch, long nowMs) {
+    return EarlierValues.inOrderOverImports(manifest(), stats(), this::newestMsOf, batch, nowMs);
+  }
+
+  @Override
+  public BitSet conflictsAmong(SampleBatch batch, BitSet samples, RequestBudget budget) {
+    return EarlierValues.conflictsAmong(state.queries(), batch, samples, budget);
   }
 
   /** Without limits on memory and time, for tests and benchmarks. */

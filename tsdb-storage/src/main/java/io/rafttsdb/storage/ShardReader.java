@@ -34,6 +34,7 @@ import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -184,6 +185,17 @@ public interface ShardReader {
    */
   AppendResult.Applied compareWithEarlierValues(
       SampleBatch batch, AppendResult.Applied applied, RequestBudget budget);
+
+  /**
+   * The indexes of the samples that apply would store in order although an imported block may have
+   * a value for their time, which they would hide. Reads no block, and usually no sample.
+   */
+  BitSet inOrderOverImports(SampleBatch batch, long nowMs);
+
+  /**
+   * Those of these samples for whose time another value is stored. Fails as {@link #select} does.
+   */
+  BitSet conflictsAmong(SampleBatch batch, BitSet samples, RequestBudget budget);
 
   /** Returns the label names of the selected series, sorted bytewise. They stay charged. */
   List<String> labelNames(List<Selection> selections, BudgetScope budget);

@@ -17,10 +17,13 @@ import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
@@ -34,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ImportRaceTest {
 
   private static final long LATER_MS = BASE_MS + 100 * RANGE_MS;
+  private static final long DAY_MS = Duration.ofDays(1).toMillis();
 
   @TempDir private Path root;
   private BlockShard shard;
@@ -256,6 +260,63 @@ final class ImportRaceTest {
     assertOneConflictWith("1 1.0", "2 7.0");
     moveOn(true);
     assertOneConflictWith("1 1.0", "2 7.0");
+  }
+
+  private BitSet conflictsWithImports(SampleBatch batch, long nowMs) {
+    return tsdb.conflictsAmong(
+        batch, tsdb.inOrderOverImports(batch, nowMs), RequestBudget.UNLIMITED);
+  }
+
+  @Test
+  void aLaterWriteInOrderIsComparedBeforeItsEntryAlsoAfterAMerge() throws Exception {
+    upgrade();
+    assertThat(conflictsIf(() -> {})).isZero();
+    assertThat(conflictsOf(blockWith(7, 2, 3), () -> {}, () -> {})).isZero();
+    SampleBatch batch =
+        sample("a", BASE_MS + 1, 0)
+            .asStart()
+            .sample(BASE_MS + 2, Double.doubleToRawLongBits(1))
+            .sample(BASE_MS + 3, Double.doubleToRawLongBits(7))
+            .sample(BASE_MS + 4, Double.doubleToRawLongBits(4))
+            .sample(BASE_MS + 4, Double.doubleToRawLongBits(5))
+            .build();
+    assertThat(tsdb.inOrderOverImports(batch, BASE_MS).stream()).containsExactly(0, 1, 2);
+    assertThat(conflictsWithImports(batch, BASE_MS).stream()).containsExactly(0, 1);
+    buildAndMerge();
+    BitSet conflicts = conflictsWithImports(batch, BASE_MS);
+
+    var applied = (AppendResult.Applied) shard.entry(each -> each.append(batch.without(conflicts)));
+
+    assertThat(applied.withLeftOut(batch, conflicts).refused())
+        .extracting(AppendResult.Refused::sample)
+        .containsExactly(1, 4);
+    assertThat(shard.samples()).containsExactly("1 7.0", "2 7.0", "3 7.0", "4 4.0");
+  }
+
+  @Test
+  void aCurrentSampleWinsOverOneFromAClockThatWasAhead() throws Exception {
+    upgrade();
+    write("a", LATER_MS + DAY_MS, 1);
+    for (int step = 0; step < 2; step++) {
+      assertThat(shard.<CutResult>entry(each -> each.rewind(BASE_MS, name())))
+          .isInstanceOf(CutResult.Done.class);
+      for (Ulid waiting : tsdb.manifest().pendingBlocks()) {
+        shard.built(waiting, shard.build(waiting));
+      }
+    }
+    assertThat(tsdb.stats().minValidMs()).isEqualTo(BASE_MS);
+    SampleBatch current = sample("a", LATER_MS + DAY_MS, 2).build();
+
+    assertThat(conflictsWithImports(current, LATER_MS + DAY_MS + RANGE_MS).stream()).isEmpty();
+  }
+
+  @Test
+  void aCurrentSampleWinsOverARestoredOneFromTheFuture() throws Exception {
+    upgrade();
+    assertThat(conflictsOf(blockWith(7, 1, DAY_MS), () -> {}, () -> {})).isZero();
+
+    assertThat(conflictsWithImports(sample("a", BASE_MS + 1, 1).build(), BASE_MS).stream())
+        .isEmpty();
   }
 
   @Test

@@ -357,15 +357,16 @@ final class RestoreCommandTest {
     assertThat(cluster.post(0, "/api/v1/write", body).statusCode()).isEqualTo(204);
   }
 
-  /** In-order samples win over an import, and an import over later out-of-order samples. */
+  /** Earlier samples win over an import, and an import over later ones. */
   @Test
   void overlappingBlocksComeBackWithTheValuesThatWereServed() throws Exception {
     NodesInProcess source = start("");
     ran(source, "settings", "out_of_order_window=1h");
     long fromMs = NOW_MS - 600_000;
     String text = "m 2 %d\nm 2 %d\nm 2 %d\n".formatted(fromMs, fromMs + 1000, fromMs + 2000);
-    ran(source, "import", Files.writeString(directory.resolve("two.prom"), text).toString());
     var _ = source.write(0, "m", fromMs + 2000, 1, NodesInProcess.LIMIT);
+    Path file = Files.writeString(directory.resolve("two.prom"), text);
+    ran(source, "import", file.toString(), "--accept-loss");
     var _ = source.write(0, "m", fromMs + 4000, 1, NodesInProcess.LIMIT);
     var _ = source.write(0, "m", fromMs + 1000, 3, NodesInProcess.LIMIT);
     var _ = source.write(0, "m", fromMs + 3000, 3, NodesInProcess.LIMIT);

@@ -25,12 +25,14 @@ import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -399,14 +401,19 @@ final class LogAppender {
     }
     CompletableFuture<AppendResult> result = null;
     try {
+      BitSet conflicts = conflictsWithImports(batch, write);
+      SampleBatch kept = conflicts.isEmpty() ? batch : without(conflicts, attempt);
       result =
           write.replica.append(
-              batch,
+              kept,
               isOfBacklog(batch) ? Urgency.AT_ONCE : write.body.urgency(),
               write.deadlineNanos);
       AppendResult outcome = await(result, write);
-      return outcome instanceof AppendResult.Applied applied && !applied.unordered().isEmpty()
-          ? comparedWithEarlierValues(applied, batch, write)
+      if (outcome instanceof AppendResult.Applied applied && !applied.unordered().isEmpty()) {
+        outcome = comparedWithEarlierValues(applied, kept, write);
+      }
+      return outcome instanceof AppendResult.Applied applied && !conflicts.isEmpty()
+          ? applied.withLeftOut(batch, conflicts)
           : outcome;
     } finally {
       if (result == null) {
@@ -428,18 +435,35 @@ final class LogAppender {
     }
   }
 
+  /** A sample in order wins over all blocks, so a second value must stay out of the log. */
+  private BitSet conflictsWithImports(SampleBatch batch, Write write)
+      throws BadRequest, TimeoutException, InterruptedException {
+    ShardReader storage = write.replica.storage();
+    BitSet samples = storage.inOrderOverImports(batch, clock.millis());
+    return samples.isEmpty()
+        ? samples
+        : compare(write, budget -> storage.conflictsAmong(batch, samples, budget));
+  }
+
+  private static SampleBatch without(BitSet samples, Attempt attempt) {
+    attempt.budget.charge((long) SliceCost.MEMORY_PER_LOG_BYTE * attempt.slice.bytes());
+    return attempt.slice.batch().without(samples);
+  }
+
   /** A sample is acknowledged only if no block has another value for its time. */
   private AppendResult comparedWithEarlierValues(
       AppendResult.Applied applied, SampleBatch batch, Write write)
       throws BadRequest, TimeoutException, InterruptedException {
     ShardReader storage = write.replica.storage();
+    AppendResult compared =
+        compare(write, budget -> storage.compareWithEarlierValues(batch, applied, budget));
+    return storage.isReleased() ? new AppendResult.Sealed() : compared; // it may have seen nothing
+  }
+
+  private <T> T compare(Write write, Function<WriteBudget, T> comparison)
+      throws BadRequest, TimeoutException, InterruptedException {
     try (WriteBudget budget = memory.forComparison(write.deadlineNanos)) {
-      AppendResult compared =
-          budget.run(
-              COMPARISON_BYTES, () -> storage.compareWithEarlierValues(batch, applied, budget));
-      return storage.isReleased()
-          ? new AppendResult.Sealed()
-          : compared; // it may have seen nothing
+      return budget.run(COMPARISON_BYTES, () -> comparison.apply(budget));
     } catch (QueryFailure.MissingBlock e) {
       throw new TimeoutException(
           "can't compare the old samples of this request with block "

@@ -53,7 +53,7 @@ final class WriteMemory implements MetricSource {
     return new WriteBudget(slices, deadlineNanos);
   }
 
-  /** For comparing the late samples of an applied slice with the values in blocks. */
+  /** For comparing the samples of a slice with the values in blocks. */
   WriteBudget forComparison(long deadlineNanos) {
     return new WriteBudget(comparisons, deadlineNanos);
   }

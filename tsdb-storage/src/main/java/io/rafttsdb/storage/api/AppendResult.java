@@ -9,6 +9,7 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,6 +103,26 @@ public sealed interface AppendResult {
           all.subList(0, Math.min(all.size(), REFUSED_KEPT_MAX)),
           attached,
           duplicates);
+    }
+
+    /**
+     * Makes the result of a whole batch from this one, which is that of the batch {@link
+     * SampleBatch#without} its conflicts. These count as refused, except for starts.
+     */
+    public Applied withLeftOut(SampleBatch whole, BitSet conflicts) {
+      int[] indexes =
+          IntStream.range(0, whole.sampleCount()).filter(i -> !conflicts.get(i)).toArray();
+      List<Refused> moved =
+          refused.stream()
+              .map(each -> new Refused(each.row(), indexes[each.sample()], each.reason()))
+              .toList();
+      BitSet duplicates = new BitSet();
+      duplicateSamples.stream().forEach(i -> duplicates.set(indexes[i]));
+      BitSet sent = new BitSet();
+      conflicts.stream().filter(i -> !whole.isStart(i)).forEach(sent::set);
+      return new Applied(
+              stored, repeated, refusedCount, refusedHistograms, moved, attached, duplicates)
+          .withConflicts(whole, sent, new BitSet());
     }
 
     private static int histogramsIn(SampleBatch batch, BitSet samples) {

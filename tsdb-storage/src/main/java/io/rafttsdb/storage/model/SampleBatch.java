@@ -133,6 +133,35 @@ public final class SampleBatch {
     return named == null ? this : named;
   }
 
+  /** The same rows without these samples, and without a checksum. A row may become empty. */
+  public SampleBatch without(BitSet samples) {
+    Builder kept = new Builder();
+    for (int row = 0; row < refs.length; row++) {
+      kept.row(refs[row], definitions[row]).sender(sender(row));
+      for (int i = sampleStart(row); i < sampleEnd(row); i++) {
+        if (!samples.get(i)) {
+          copy(i, kept);
+        }
+      }
+    }
+    kept.exemplars.addAll(exemplars);
+    kept.metadata.addAll(metadata);
+    return kept.build();
+  }
+
+  private void copy(int sample, Builder to) {
+    NativeHistogram histogram = histogram(sample);
+    if (histogram == null) {
+      to.sample(timestampsMs[sample], valueBits[sample]);
+    } else {
+      to.histogram(timestampsMs[sample], histogram);
+    }
+    if (isStart(sample)) {
+      to.asStart();
+    }
+    to.mark(mark(sample));
+  }
+
   /** A checksum of the labels that the refs stand for on the leader, or {@link #NO_CHECKSUM}. */
   public long labelsChecksum() {
     return labelsChecksum;

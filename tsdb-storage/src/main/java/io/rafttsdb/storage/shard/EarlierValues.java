@@ -2,9 +2,12 @@ package io.rafttsdb.storage.shard;
 
 import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.api.AppendResult.Unordered;
+import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.api.ShardRouting;
+import io.rafttsdb.storage.manifest.BlockAges;
+import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
@@ -22,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +70,7 @@ public final class EarlierValues {
 
   private final ShardQuerier queries;
   private final SampleBatch batch;
-  private final Applied applied;
+  private final Unordered unordered;
   private final RequestBudget budget;
   private final BitSet compared = new BitSet();
 
@@ -77,10 +81,10 @@ public final class EarlierValues {
   private final BitSet hidden = new BitSet();
 
   private EarlierValues(
-      ShardQuerier queries, SampleBatch batch, Applied applied, RequestBudget budget) {
+      ShardQuerier queries, SampleBatch batch, Unordered unordered, RequestBudget budget) {
     this.queries = queries;
     this.batch = batch;
-    this.applied = applied;
+    this.unordered = unordered;
     this.budget = budget;
   }
 
@@ -89,12 +93,63 @@ public final class EarlierValues {
    */
   public static Applied compare(
       ShardQuerier queries, SampleBatch batch, Applied applied, RequestBudget budget) {
-    return applied.unordered().isEmpty()
-        ? applied
-        : new EarlierValues(queries, batch, applied, budget).compare();
+    if (applied.unordered().isEmpty()) {
+      return applied;
+    }
+    EarlierValues values = new EarlierValues(queries, batch, applied.unordered(), budget);
+    values.compare();
+    return applied.withConflicts(batch, values.hidden, values.repeats);
   }
 
-  private Applied compare() {
+  /**
+   * The samples of a batch that apply would store in order at a time which an imported block
+   * covers. They would hide its values, so they have to be compared before their entry.
+   *
+   * <p>None while the shard has blocks from a clock that was ahead, since current samples must win
+   * over those. After a merge, the manifest does not show which parts came from an import.
+   *
+   * @param head must not be older than the manifest, or a new cut would look like such a block
+   */
+  public static BitSet inOrderOverImports(
+      Manifest manifest,
+      HeadStats head,
+      LongUnaryOperator newestMsOfRef,
+      SampleBatch batch,
+      long nowMs) {
+    long fromMs = head.minValidMs();
+    long endMs = fromMs;
+    BitSet samples = new BitSet(0);
+    for (ManifestPart part : manifest.parts()) {
+      if (part.endMs() > fromMs) {
+        if (part.origin() == ManifestPart.Origin.HEAD || BlockAges.isAhead(part.endMs(), nowMs)) {
+          return samples;
+        }
+        endMs = Math.max(endMs, part.endMs());
+      }
+    }
+    for (int row = 0; endMs > fromMs && row < batch.rowCount(); row++) {
+      for (int i = batch.sampleStart(row); i < batch.sampleEnd(row); i++) {
+        long timestampMs = batch.timestampMs(i);
+        if (timestampMs < endMs
+            && timestampMs >= fromMs
+            && timestampMs > newestMsOfRef.applyAsLong(batch.ref(row))) {
+          samples.set(i);
+        }
+      }
+    }
+    return samples;
+  }
+
+  /** Those of these samples for whose time another value is served. Fails as a query does. */
+  public static BitSet conflictsAmong(
+      ShardQuerier queries, SampleBatch batch, BitSet samples, RequestBudget budget) {
+    EarlierValues values =
+        new EarlierValues(queries, batch, new Unordered(samples, new BitSet(0), Map.of()), budget);
+    values.compare();
+    return values.hidden;
+  }
+
+  private void compare() {
     // The manifest is read last, since a part that stops waiting enters it.
     for (ImmutableHeadRange range : queries.head().waiting()) {
       parts.put(range.ulid(), new Part(range.ulid(), 0, range.fromMs(), range.upToMs()));
@@ -112,12 +167,10 @@ public final class EarlierValues {
       }
       budget.release((long) ROW_BYTES * rows.size());
     }
-    return applied.withConflicts(batch, hidden, repeats);
   }
 
   /** Adds the samples of a row for which a part may have a value to their stretches. */
   private void collect(int row) {
-    Unordered unordered = applied.unordered();
     long ref = batch.ref(row);
     Stretch previous = null;
     for (int i = batch.sampleStart(row); i < batch.sampleEnd(row); i++) {
@@ -242,7 +295,7 @@ public final class EarlierValues {
         hasMore = served.next();
       }
       if (hasMore && served.timestampMs() == timestampMs) {
-        boolean isAccepted = applied.unordered().accepted().get(i);
+        boolean isAccepted = unordered.accepted().get(i);
         if (isSame(served, i)) {
           repeats.set(i, !isAccepted);
         } else {
@@ -254,7 +307,7 @@ public final class EarlierValues {
   }
 
   private boolean isSame(SampleCursor served, int sample) {
-    Unordered.Value value = applied.unordered().raised().get(sample);
+    Unordered.Value value = unordered.raised().get(sample);
     long bits = value == null ? batch.valueBits(sample) : value.bits();
     NativeHistogram histogram = value == null ? batch.histogram(sample) : value.histogram();
     return histogram == null
