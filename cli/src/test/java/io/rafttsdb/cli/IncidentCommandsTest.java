@@ -301,7 +301,7 @@ final class IncidentCommandsTest {
     assertThat(
             cluster.ran(
                 "delete", "clicks", "--yes", "--free-disk", "--start", "" + ImportCluster.time(1)))
-        .contains("Memory is free now");
+        .contains("Memory is free now", "If a node still runs 0.4.0");
     assertThat(cluster.values("clicks")).containsExactly("0");
     // Head GC removes the deleted series over the next entries, so they may be listed or gone.
     assertThat(cluster.run("overview").out())

@@ -112,7 +112,7 @@ public final class DeleteCommand implements Callable<Integer>, ClusterOptions.Ac
     console.say(
         "Deleted. Senders may write these series again; a rule from `raft-tsdb relabel add` can drop them on arrival.");
     console.say(
-        "Memory is free now, except for series that still have samples of the last five hours.");
+        "Memory is free now, except for series that still have samples of the last five hours. If a node still runs 0.4.0, it takes up to five hours for all series.");
     if (freesDisk) {
       return freeDisk();
     }
