@@ -12,6 +12,8 @@ import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -108,6 +110,27 @@ final class RepairCommandTest {
       start(cluster);
       assertSettingsStay(cluster, "retention_time +100d\\s+retention_size +none");
       assertThat(cluster.values("{__name__=~\".\"}")).hasSize(8);
+    }
+  }
+
+  @Test
+  void withADamagedCommitMarkTheReportSaysHowFarTheLogReaches() throws Exception {
+    try (ImportCluster cluster = new ImportCluster(directory, 1, "")) {
+      Instant newest = ImportCluster.time(0);
+      var _ = cluster.nodes.write(0, "m", newest.toEpochMilli(), 1, NodesInProcess.LIMIT);
+      cluster.nodes.stop(0);
+      Path old = cluster.nodes.dataOf(0);
+      Files.writeString(old.resolve("shard-0/commit-mark"), "damaged");
+
+      Run repair = Program.run("repair", "--config", configuration(cluster));
+      Path conf = cluster.nodes.configuration(0, directory.resolve("new"), NodesInProcess.ALONE);
+      Run recover = Program.run("recover", "--from", "" + old, "--config", "" + conf);
+
+      for (Run run : List.of(repair, recover)) {
+        assertThat(run.exitCode()).as(run.out()).isEqualTo(ExitCode.START_REFUSED);
+        assertThat(run.out() + run.err())
+            .contains("it is unknown whether there were any", "sample was then from " + newest);
+      }
     }
   }
 
