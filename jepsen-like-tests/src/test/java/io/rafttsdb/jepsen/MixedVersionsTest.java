@@ -101,7 +101,7 @@ class MixedVersionsTest {
     List<Integer> all = IntStream.range(0, shards).boxed().toList();
     assertVersions(cluster, release, runsRelease);
     writeAndRead(cluster);
-    backUpAndImport(cluster, cluster.node(1));
+    backUpAndImport(cluster, cluster.node(1), runsRelease);
 
     replace(cluster, cluster.node(3), cluster.node(1), all);
     replace(cluster, cluster.node(2), cluster.node(3), all);
@@ -120,7 +120,7 @@ class MixedVersionsTest {
     if (!runsRelease.test(NEWCOMER)) {
       assertRefusesWhatTheOthersLack(newcomer);
     }
-    backUpAndImport(cluster, newcomer);
+    backUpAndImport(cluster, newcomer, runsRelease);
     assertThat(newcomer.shards()).as("others did the work").containsExactly(0);
     NodeProcess emptied = cluster.node(3);
     move(cluster, emptied, newcomer);
@@ -213,13 +213,33 @@ class MixedVersionsTest {
         });
   }
 
-  /** The import shows what the backup has, and leaves a block to be moved and split. */
-  private void backUpAndImport(Cluster cluster, NodeProcess asker) throws Exception {
+  /**
+   * The import shows what the backup has, and leaves a block to be moved and split. Only a founder
+   * that runs the release carries it out.
+   */
+  private void backUpAndImport(Cluster cluster, NodeProcess asker, Predicate<String> runsRelease)
+      throws Exception {
     String name = parseString(post(asker, "/api/v1/admin/tsdb/snapshot")).getString("data.name");
     post(asker, "/api/v1/admin/tsdb/delete_series?match%5B%5D=" + METRIC);
     assertThat(stored(asker)).flatMap(TimeSeries::samples).isEmpty();
     String backup = asker.data().resolve("backups").resolve(name).toString();
-    post(asker, "/api/v1/admin/tsdb/import?dir=" + URLEncoder.encode(backup, UTF_8));
+    String path = "/api/v1/admin/tsdb/import?dir=" + URLEncoder.encode(backup, UTF_8);
+    for (NodeProcess node : cluster.nodes()) {
+      if (!runsRelease.test(node.name())) {
+        await()
+            .atMost(LIMIT)
+            .untilAsserted(() ->
+                assertThat(node.request("POST", path).body())
+                    .contains("upgrade and start every node"));
+      }
+    }
+    assertThat(stored(asker)).flatMap(TimeSeries::samples).isEmpty();
+    post(
+        cluster.nodes().stream()
+            .filter(node -> runsRelease.and(FOUNDERS).test(node.name()))
+            .findFirst()
+            .orElseThrow(),
+        path);
     writeAndRead(cluster);
   }
 

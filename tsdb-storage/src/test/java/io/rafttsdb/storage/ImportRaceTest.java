@@ -435,12 +435,11 @@ final class ImportRaceTest {
   }
 
   @Test
-  void beforeTheUpgradeAnImportCutsAndConfirmsNothingAndLeavesOutWhatItWouldHide()
-      throws Exception {
+  void beforeTheUpgradeAnImportCutsAndConfirmsNothing() throws Exception {
     write("a", BASE_MS + 3, 3);
     write("a", BASE_MS + 1, 1);
-    assertThat(conflictsIf(() -> {})).isEqualTo(1);
-    assertThat(shard.samples()).containsExactly("1 1.0", "2 7.0", "3 3.0");
+    assertThat(conflictsOf(blockWith(7, 0, 2), () -> {}, () -> {})).isZero();
+    assertThat(shard.samples()).containsExactly("0 7.0", "1 1.0", "2 7.0", "3 3.0");
     assertThat(parts()).hasSize(1);
     assertThat(tsdb.confirmImport(parts().getFirst())).isInstanceOf(ManifestChange.Refused.class);
   }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.backup.BackupFailure.Kind;
+import io.rafttsdb.storage.api.ClusterVersions;
 
 /** A failed backup, import or restore; the message is for the user. */
 final class BackupFailure extends Exception {
@@ -27,6 +28,21 @@ final class BackupFailure extends Exception {
     return new BackupFailure(
         Kind.NOT_NOW,
         "shard " + shard + " is being split; try again when the scale-out has finished");
+  }
+
+  /**
+   * Before that version, an imported block hides the samples that arrive out of order meanwhile.
+   */
+  static void requireSafeImports(int clusterVersion) throws BackupFailure {
+    if (clusterVersion < ClusterVersions.LATE_SAMPLES) {
+      throw new BackupFailure(
+          Kind.NOT_NOW,
+          "an import needs cluster version "
+              + ClusterVersions.LATE_SAMPLES
+              + ", and this cluster is at "
+              + clusterVersion
+              + ": upgrade and start every node, then try again");
+    }
   }
 
   Kind kind() {

@@ -272,7 +272,11 @@ final class Imports {
         jobs.run(
             shards,
             own -> local.run(own, ulid, directory, labels, options.checks()),
-            holder -> importOn(holder, shards.self(), ulid, directory, options));
+            holder -> {
+              // A holder of the last release would not refuse.
+              BackupFailure.requireSafeImports(shards.clusterVersion());
+              return importOn(holder, shards.self(), ulid, directory, options);
+            });
     Done done = byNode.stream().reduce(Done::and).orElseThrow();
     log.info("{} block {} of {} {}", done.result(), ulid, directory, labels);
     return done;

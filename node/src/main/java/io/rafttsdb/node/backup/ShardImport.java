@@ -149,6 +149,10 @@ final class ShardImport {
           throw BackupFailure.beingSplit(shard.number());
         }
         Staged staged = foreign.stage(position, shard.replica()::newUlid);
+        // A repair adds no piece. An upgrade may need it, since a lost block holds up a new node.
+        if (!staged.pieces().isEmpty()) {
+          BackupFailure.requireSafeImports(shard.replica().storage().clusterVersion());
+        }
         List<Ulid> lost = foreign.notCompared(position);
         requireLost(shard.replica(), lost);
         pieces.addAll(staged.pieces());

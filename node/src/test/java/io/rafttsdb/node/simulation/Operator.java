@@ -177,6 +177,16 @@ record Operator(
         samples.add(Sample.plain(labels, ms | 1, scrapers.valueOf(labels)));
       }
     }
+    // Only earlier releases import below this version, and they leave out what they would hide.
+    for (TwinShard shard : shards) {
+      if (shard.leader().clusterVersion() < ClusterVersions.LATE_SAMPLES) {
+        var stored = shard.ledger.check(shard.leader());
+        samples.removeIf(each -> stored.containsKey(new Place(each.labels(), each.timestampMs())));
+      }
+    }
+    if (samples.isEmpty()) {
+      return;
+    }
     Path block = writeBlock(samples);
     List<ShardFiles> files = shards.stream().map(shard -> shard.steady.storage().files()).toList();
     try (BlockImport staging = ShardFiles.beginImport(block, BlockLabels.NONE, files)) {

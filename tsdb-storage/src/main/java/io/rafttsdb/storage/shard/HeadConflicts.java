@@ -7,7 +7,6 @@ import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
-import io.rafttsdb.storage.compat.ApplyRules;
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.head.HeadSeriesView;
@@ -53,16 +52,6 @@ public final class HeadConflicts {
    */
   record Overlap(Intervals differing, Intervals inOrder) {
     static final Overlap NONE = new Overlap(Intervals.NONE, Intervals.NONE);
-  }
-
-  /**
-   * The series as it may be imported. Unless apply cuts them off first, an imported block would
-   * hide the Head's out-of-order samples, so it must leave their times out.
-   */
-  ChunkSeries toImport(ChunkSeries imported) {
-    return ApplyRules.at(head.clusterVersion()).cutsBeforeImports()
-        ? imported
-        : imported.without(of(imported).differing());
   }
 
   Overlap of(ChunkSeries imported) {

@@ -164,10 +164,7 @@ public final class MissingSamples implements BlockReader, AutoCloseable {
   @Override
   public Iterator<ChunkSeries> series() throws IOException {
     Replay replay = new Replay(runs.read(0));
-    return BlockReader.stream(source.series())
-        .filter(_ -> replay.isNextIncomplete())
-        .map(head::toImport)
-        .iterator();
+    return BlockReader.stream(source.series()).filter(_ -> replay.isNextIncomplete()).iterator();
   }
 
   @Override
