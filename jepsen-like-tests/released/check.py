@@ -81,6 +81,8 @@ def plain(kind, data):
                                                      "start_time_zeros")}
     if kind == "resource-settings":
         return {k: data["settings"].get(k) for k in ("promote_resource_attributes", "ignore_resource_attributes")}
+    if kind == "source-settings":
+        return {k: data["settings"].get(k) for k in ("distinct_sources", "promote_resource_attributes", "otlp_instance_from_host")}
     if kind == "history-settings":
         return {k: data["settings"].get(k) for k in ("block_encoding", "retention_filter")}
     if kind == "tenant-settings":                        # not their series in the Head, which a new sample has cut off
