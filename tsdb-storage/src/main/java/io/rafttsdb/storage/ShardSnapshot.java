@@ -4,7 +4,6 @@ import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.api.RateLimiter;
-import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.ShardBackup;
@@ -57,14 +56,6 @@ public final class ShardSnapshot implements AutoCloseable {
 
   public long index() {
     return head.index();
-  }
-
-  public Optional<Seal> seal() {
-    return head.seal();
-  }
-
-  public boolean isReleased() {
-    return head.isReleased();
   }
 
   /** Null if the shard has none yet. */

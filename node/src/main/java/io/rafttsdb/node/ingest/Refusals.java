@@ -364,11 +364,6 @@ public final class Refusals {
     attachments.addAll(slice.attachments);
   }
 
-  public void addOne(RefusalReason reason, String line) {
-    addOne(line);
-    receipt.refuse(reason, 1, line);
-  }
-
   public void addOne(String line) {
     addBadSeries(line);
     count++;
