@@ -195,7 +195,8 @@ public final class TextInput {
       this.text =
           new InputStreamReader(
               in,
-              Utf32Decoder.orUsual(charset)
+              charset
+                  .newDecoder()
                   .onMalformedInput(CodingErrorAction.REPLACE)
                   .onUnmappableCharacter(CodingErrorAction.REPLACE)
                   .replaceWith(String.valueOf(Character.MIN_LOW_SURROGATE)));
@@ -204,18 +205,16 @@ public final class TextInput {
     @Override
     public int read(char[] to, int offset, int length) throws IOException {
       int count = text.read(to, offset, length);
+      char before = previous;
       for (int i = offset; i < offset + count; i++) {
         char c = to[i];
-        if (c > '\r' && c < Character.MIN_LOW_SURROGATE) {
-          continue;
-        }
-        char before = i == offset ? previous : to[i - 1];
-        if (Character.isLowSurrogate(c) && !Character.isHighSurrogate(before)) {
+        if (Character.isLowSurrogate(c) != Character.isHighSurrogate(before)) {
           throw new WrongEncoding(line, "expected " + charset + ", found other bytes");
         }
         line += c == '\r' || (c == '\n' && before != '\r') ? 1 : 0;
+        before = c;
       }
-      previous = count > 0 ? to[offset + count - 1] : previous;
+      previous = before;
       return count;
     }
 

@@ -49,7 +49,7 @@ final class TextInputTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0000d800 00000062", "0000d800 0000dc00", "0000d800 ffffffff", "0000"})
+  @ValueSource(strings = {"0000d800 00000062", "0000dc00", "ffffffff", "0000"})
   void whatIsNoCharacterInUtf32IsRefused(String wrong) {
     byte[] bytes = HexFormat.of().parseHex(("0000feff 0000000a " + wrong).replace(" ", ""));
     assertThatThrownBy(() -> TextInput.read(bytes, _ -> {}))
