@@ -326,6 +326,15 @@ def holes_of_pairs(node):
     pair("early", "a", *(4 * HOUR + minute * MINUTE for minute in range(5)))
 
 
+def surplus_replicas(node):
+    node.start("0.4.0", tenant_label="team")
+    names = [str(each) for each in range(6553)]  # as many as a tenant may have
+    for first in range(0, len(names), 1000):
+        write(*(series("m", [(0, 1)], id=name, cluster="c", __replica__=name) for name in names[first:first + 1000]), tenant="t")
+    for at, replica in enumerate("ab"):  # neither gets an id, and both are stored
+        write(series("doubled", [(at * SECOND, 1)], cluster="c", __replica__=replica), tenant="t")
+
+
 def late_series_count(node):
     node.start("0.4.0", max_global_series_per_user="3", out_of_order_window="1d")
     clock(12 * HOUR)

@@ -142,6 +142,11 @@ final class ReleasedLogsTest {
   }
 
   @Test
+  void surplusReplicasWereStored() throws IOException {
+    assertReplaysToItsSnapshot("surplus-replicas");
+  }
+
+  @Test
   void lateSeriesCounted() throws IOException {
     assertReplaysToItsSnapshot("late-series-count");
   }

@@ -236,6 +236,16 @@ final class Mutants {
               "tracksDeliveries",
               "pairsWereJudgedByHoles"),
           withoutOldRule(
+              "always-guessed-interval",
+              "the interval that 0.4.0 assumed for a pair's new series counts as a guess",
+              "guessesFirstInterval",
+              "pairsWereJudgedByHoles"),
+          withoutOldRule(
+              "always-surplus-refused",
+              "samples that 0.4.0 stored of a replica without an id are refused",
+              "refusesSurplusSenders",
+              "surplusReplicasWereStored"),
+          withoutOldRule(
               "always-late-uncounted",
               "a series for which late ones left no room in 0.4.0 is accepted",
               "discountsLateSeries",
