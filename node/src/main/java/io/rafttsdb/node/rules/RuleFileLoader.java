@@ -5,6 +5,7 @@ import io.rafttsdb.node.rules.RuleFileRecord.Digests;
 import io.rafttsdb.node.rules.file.RuleChange;
 import io.rafttsdb.node.rules.file.RuleFiles;
 import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.RuleNamespaces;
 import io.rafttsdb.node.rules.state.RuleStore;
 import io.rafttsdb.node.rules.state.StoredGroup;
 import io.rafttsdb.node.settings.FileDifference;
@@ -160,8 +161,20 @@ public final class RuleFileLoader implements AutoCloseable {
     }
   }
 
-  private RuleFileRecord loadFirst(SortedMap<String, List<RuleGroup>> files)
+  private RuleFileRecord loadFirst(SortedMap<String, List<RuleGroup>> all)
       throws StoreUnavailable, InterruptedException {
+    SortedMap<String, List<RuleGroup>> stored = StoredGroup.byNamespace(store.applied(""));
+    SortedMap<String, List<RuleGroup>> files = new TreeMap<>();
+    all.forEach((namespace, groups) -> {
+      try {
+        RuleNamespaces.checkNames("", namespace, groups, stored.getOrDefault(namespace, List.of()));
+        files.put(namespace, groups);
+      } catch (IllegalArgumentException e) {
+        // It gets no record, so the next start takes it for a new file.
+        log.error(
+            "rule_files: the cluster refuses the namespace {}: {}", namespace, e.getMessage());
+      }
+    });
     if (!files.isEmpty() && store.fill(files)) {
       log.info(
           "rule_files: loaded the cluster's initial rules: {}", String.join(", ", files.keySet()));

@@ -209,6 +209,22 @@ final class RuleFileLoaderTest {
   }
 
   @Test
+  void aNameThatIsTooLongKeepsOnlyItsNamespaceFromTheFirstLoad() throws Exception {
+    write("one", "A1");
+    String tooLong = "{name: " + "n".repeat(1_100) + ", rules: []}";
+    Files.writeString(files.resolve("two.yml"), "groups: " + List.of(group("B1"), tooLong));
+    nodes = new NodesInProcess(directory, 1, "rule_files = [\"" + files + "\"]");
+    nodes.startAll();
+    awaitProblem(0, "two/B");
+    assertAlerts("A1");
+
+    write("two", "B1", "C1");
+    restart(0);
+    awaitRecord(0);
+    assertAlerts("A1", "B1", "C1");
+  }
+
+  @Test
   void aFileThatWasMissingForOneStartUndoesNoCommand() throws Exception {
     write("one", "A1", "B1");
     write("two", "C1");

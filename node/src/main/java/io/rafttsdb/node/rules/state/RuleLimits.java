@@ -20,6 +20,9 @@ record RuleLimits(long memoryBytesMax) {
 
   private static final int METRIC_LENGTH_MAX = 256;
 
+  private static final int GROUP_SHOWN_MAX = 40;
+  private static final int NAMESPACE_SHOWN_MAX = 255;
+
   /** Tenants leave one part in this many of the memory to the operator's rules. */
   private static final int OPERATOR_SHARE = 8;
 
@@ -36,10 +39,20 @@ record RuleLimits(long memoryBytesMax) {
   static void checkNames(GroupKey key) {
     if (key.slotKey().length() > KEY_LENGTH_MAX) {
       throw new IllegalArgumentException(
-          "the names of a group and its namespace may have about "
+          "the names of the group "
+              + beginning(key.name(), GROUP_SHOWN_MAX)
+              + " and its namespace "
+              + beginning(key.namespace(), NAMESPACE_SHOWN_MAX)
+              + " may have about "
               + KEY_LENGTH_MAX
               + " characters when percent-encoded: shorten them");
     }
+  }
+
+  private static String beginning(String name, int lengthMax) {
+    return name.codePointCount(0, name.length()) <= lengthMax
+        ? name
+        : name.substring(0, name.offsetByCodePoints(0, lengthMax)) + "...";
   }
 
   /** A group's status repeats its metrics' names, uncompressed, in the shared store. */

@@ -426,8 +426,8 @@ public final class RuleStore implements MetricSource {
    * Seeds the cluster with its first rules. Returns false if it has rules or was seeded before, so
    * that deleted rules don't come back.
    *
-   * @throws IllegalArgumentException if a name is too long or they don't fit into one log entry,
-   *     which no retry changes
+   * @param namespaces each has passed {@link RuleNamespaces#checkNames}
+   * @throws IllegalArgumentException if they don't fit into one log entry, which no retry changes
    */
   public boolean fill(SortedMap<String, List<RuleGroup>> namespaces)
       throws StoreUnavailable, InterruptedException {
@@ -443,7 +443,6 @@ public final class RuleStore implements MetricSource {
     conditions.add(new Condition(FILLED, KeyValue.ABSENT));
     values.add(new Change(FILLED, "yes"));
     namespaces.forEach((namespace, groups) -> {
-      RuleNamespaces.checkNames("", namespace, groups, List.of());
       String key = KeyKind.RULES.key("", namespace);
       conditions.add(new Condition(key, KeyValue.ABSENT));
       values.add(new Change(key, readable(groups, RequestBudget.UNLIMITED)));
