@@ -270,6 +270,10 @@ public final class ClusterClient {
       this.target = path;
     }
 
+    public String method() {
+      return method;
+    }
+
     /** Addresses another node than that of {@code --url}, unless it is null. */
     public Request to(@Nullable URI other) {
       node = other;

@@ -64,9 +64,6 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
 
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
-  /** A try is lost only to another's change, and a source changes its record at most twice. */
-  private static final int TRIES_MAX = 100;
-
   private static final String DEFAULT_SOURCE = "default";
 
   @Parameters(
@@ -157,7 +154,7 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
       try {
         return apply(name, files);
       } catch (PlannedWrites.Overtaken e) {
-        if (tries == TRIES_MAX) {
+        if (tries == PlannedWrites.TRIES_MAX) {
           throw e;
         }
         console.say("note: somebody else has changed the rules meanwhile, so apply starts again");

@@ -7,16 +7,20 @@ import static java.net.HttpURLConnection.HTTP_PRECON_FAILED;
 import io.rafttsdb.cli.command.Answer;
 import io.rafttsdb.cli.command.ClusterClient;
 import io.rafttsdb.cli.command.ClusterRules;
+import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.cli.command.SourceRecord;
 import io.rafttsdb.node.rules.file.RuleChange;
 import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.RuleNamespaces;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -25,6 +29,9 @@ import java.util.TreeMap;
  * sources' records are still as the plan knows them. Nodes of release 0.4.0 ignore that condition.
  */
 final class PlannedWrites {
+
+  /** A try is lost only to another's change, and a source changes its record only a few times. */
+  static final int TRIES_MAX = 100;
 
   /** Somebody else has changed the rules, so the plan has to be made again. */
   static final class Overtaken extends IOException {
@@ -41,6 +48,8 @@ final class PlannedWrites {
   /** The cluster's groups as they were read, with the writes since. */
   private final SortedMap<String, List<RuleGroup>> known;
 
+  private final Set<String> writtenNamespaces = new HashSet<>();
+
   PlannedWrites(ClusterClient cluster, RulePlan plan) {
     this.cluster = cluster;
     this.plan = plan;
@@ -49,6 +58,20 @@ final class PlannedWrites {
 
   void carryOut(long rulesMax) throws IOException, InterruptedException {
     replace(plan.before(), plan.meanwhile());
+    try {
+      changeGroups(rulesMax);
+      replace(plan.meanwhile(), plan.after());
+    } catch (Overtaken e) {
+      for (int tries = 1; !withdrawClaims(); tries++) {
+        if (tries == TRIES_MAX) {
+          throw new Refused(FailureText.of(e));
+        }
+      }
+      throw e;
+    }
+  }
+
+  private void changeGroups(long rulesMax) throws IOException, InterruptedException {
     // Until the record named an adopted group, its other source could still remove it.
     if (!plan.claims().isEmpty()
         && !RuleChange.between(ClusterRules.present(cluster), known).isEmpty()) {
@@ -61,7 +84,39 @@ final class PlannedWrites {
         changes.stream().filter(each -> isTight && plan.growthOf(each.namespace()) < 0).toList();
     change(first);
     change(changes.stream().filter(each -> !first.contains(each)).toList());
-    replace(plan.meanwhile(), plan.after());
+  }
+
+  /**
+   * Takes the groups that this run has claimed but not written off the record, or the next plan
+   * would count what somebody else has made as its own. One that is as the files say stays, since
+   * another run of this source may have written it. Returns false if it was overtaken.
+   */
+  private boolean withdrawClaims() throws IOException, InterruptedException {
+    SortedMap<String, List<RuleGroup>> present = ClusterRules.present(cluster);
+    Set<String> withdrawn = new HashSet<>(plan.after().groups());
+    withdrawn.removeAll(plan.before().groups());
+    plan.wanted()
+        .forEach((namespace, groups) -> {
+          for (RuleGroup group : groups) {
+            if (writtenNamespaces.contains(namespace)
+                || present.getOrDefault(namespace, List.of()).contains(group)) {
+              withdrawn.remove(SourceRecord.key(namespace, group.name()));
+            }
+          }
+        });
+    known.put(SourceRecord.NAMESPACE, present.getOrDefault(SourceRecord.NAMESPACE, List.of()));
+    try {
+      for (SourceRecord stored : SourceRecord.allIn(present)) {
+        if (stored.source().equals(plan.after().source())) {
+          Set<String> kept = new HashSet<>(stored.groups());
+          kept.removeAll(withdrawn);
+          replace(stored, new SourceRecord(stored.source(), stored.place(), kept));
+        }
+      }
+      return true;
+    } catch (Overtaken _) {
+      return false;
+    }
   }
 
   /** The changes that have been made so far. */
@@ -79,6 +134,7 @@ final class PlannedWrites {
         plan.wanted(),
         (namespace, request) -> {
           send(unchanged(namespace, request));
+          writtenNamespaces.add(namespace);
           known.compute(namespace, (_, _) -> plan.wanted().get(namespace));
         });
   }
@@ -105,7 +161,8 @@ final class PlannedWrites {
   private void send(ClusterClient.Request request) throws IOException, InterruptedException {
     Answer answer = unchanged(SourceRecord.NAMESPACE, request).send();
     // What was to be deleted is not found if somebody else has just deleted it.
-    if (answer.statusCode() == HTTP_PRECON_FAILED || answer.statusCode() == HTTP_NOT_FOUND) {
+    if (answer.statusCode() == HTTP_PRECON_FAILED
+        || (answer.statusCode() == HTTP_NOT_FOUND && request.method().equals("DELETE"))) {
       throw new Overtaken();
     }
     answer.require(HTTP_ACCEPTED);

@@ -66,6 +66,9 @@ final class ApplyCommandTest {
   /** What somebody else does just before the next request for a change of this path arrives. */
   private final Map<String, Callable<?>> rivals = new ConcurrentHashMap<>();
 
+  /** Whether the proxy answers every change with 404 itself. */
+  private volatile boolean isReadOnly;
+
   private NodesInProcess nodes;
   private HttpServer proxy;
 
@@ -90,6 +93,12 @@ final class ApplyCommandTest {
   private void pass(HttpExchange exchange) throws IOException {
     try (exchange) {
       String method = exchange.getRequestMethod();
+      if (isReadOnly && !method.equals("GET")) {
+        writes.incrementAndGet();
+        exchange.sendResponseHeaders(404, 0);
+        exchange.getResponseBody().write("no such route".getBytes(UTF_8));
+        return;
+      }
       Callable<?> rival =
           method.equals("GET") ? null : rivals.remove(exchange.getRequestURI().getPath());
       if (rival != null) {
@@ -244,6 +253,42 @@ final class ApplyCommandTest {
   }
 
   @Test
+  void aGroupThatSomebodyMakesMeanwhileIsNotTakenOver() throws Exception {
+    file("git/first.yaml", groups("written"));
+    file("git/jobs.yaml", groups("a"));
+    byte[] hand = "{name: a, rules: [{record: hand, expr: up}]}".getBytes(UTF_8);
+    rivals.put(
+        ClusterRules.path("jobs"),
+        () -> {
+          applyBefore(SourceRecord.NAMESPACE, groups("other"), "team"); // overtakes the withdrawal
+          return nodes.post(0, ClusterRules.path("jobs"), hand);
+        });
+    for (int run = 0; run < 2; run++) {
+      assertThat(apply(ExitCode.NOT_DONE, "--source", "git")).contains("was not made by apply");
+    }
+    assertThat(nodes.get(0, ClusterRules.path("jobs")).body()).contains("record: hand");
+    assertThat(SourceRecord.allIn(rules()))
+        .flatMap(SourceRecord::groups)
+        .containsExactlyInAnyOrder("first/written", "jobs/other");
+  }
+
+  @Test
+  void twoRunsOfOneSourceKeepTheirGroup() throws Exception {
+    file("git/jobs.yaml", groups("a"));
+    applyBefore("jobs", groups("a"), "git");
+    apply(ExitCode.OK, "--source", "git");
+    assertThat(SourceRecord.allIn(rules())).flatMap(SourceRecord::groups).containsExactly("jobs/a");
+  }
+
+  @Test
+  void aProxyThatKnowsNoRouteForAnUploadIsNoRival() throws Exception {
+    file("git/jobs.yaml", groups("a"));
+    isReadOnly = true;
+    assertThat(apply(ExitCode.NOT_DONE)).contains("no such route").doesNotContain("somebody else");
+    assertThat(writes).hasValue(1);
+  }
+
+  @Test
   void theRecordsStayRightWhenSourcesAreAppliedAtOnce() throws Exception {
     file("git/jobs.yaml", groups("a"));
     applyBefore(SourceRecord.NAMESPACE, groups("a"), "team");
@@ -267,7 +312,9 @@ final class ApplyCommandTest {
     String group = "{name: " + "n".repeat(1_100) + ", rules: []}";
     String jobs = file("git/jobs.yaml", "groups: [" + group + "]");
     assertThat(apply(ExitCode.NOT_DONE)).contains("shorten them", "nothing was changed");
-    assertThat(run(ExitCode.NOT_DONE, "rules", "load", jobs)).contains("shorten them");
+    assertThat(run(ExitCode.NOT_DONE, "rules", "load", jobs))
+        .contains("shorten them", "namespace jobs", "group nnn")
+        .doesNotContain("n".repeat(100));
     assertThat(Program.run("rules", "check", jobs).out()).contains("shorten them");
     assertThat(rules()).isEmpty();
 
