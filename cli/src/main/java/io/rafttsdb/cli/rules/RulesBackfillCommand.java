@@ -2,6 +2,7 @@ package io.rafttsdb.cli.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
+import static java.util.stream.Collectors.joining;
 
 import io.rafttsdb.cli.backup.ImportLosses;
 import io.rafttsdb.cli.backup.TextImport;
@@ -106,21 +107,27 @@ final class RulesBackfillCommand implements Callable<Integer>, ClusterOptions.Se
       throw new Refused(
           "has no group " + name + " in namespace " + namespace + ": see raft-tsdb rules list");
     }
-    RuleBackfill.check(group);
     boolean isAll = true;
     Map<String, String> settings = cluster.client().settings();
     Slots slots = slots(group, RuleSettings.DEFAULT.with(settings));
     String tenantLabel = settings.getOrDefault(Settings.TENANT_LABEL.name(), "");
+    BackfillOrder order = BackfillOrder.of(group, tenantLabel);
     try (HttpClient client = cluster.client().newHttpClient()) {
-      for (int place = 0;
-          place < group.rules().size();
-          place++) { // in order: a rule may read earlier results
-        Rule rule = group.rules().get(place);
-        if (!rule.isAlert()) {
-          console.say(rule.name());
-          isAll &= backfill(new RuleBackfill(cluster, client, group, place, slots, tenantLabel));
-        }
+      for (BackfillOrder.Step step : order.steps()) {
+        console.say(step.rule().name());
+        isAll &=
+            backfill(
+                new RuleBackfill(
+                    cluster, client, group, step.rule(), step.laterSiblings(), slots, tenantLabel));
       }
+    }
+    if (!order.leftOut().isEmpty()) {
+      console.say(
+          "not backfilled: "
+              + order.leftOut().stream().map(Rule::name).collect(joining(", "))
+              + ". Each may read its own results, directly or through other rules, or depends on"
+              + " a rule that does. If that is not meant, exclude those results with a matcher");
+      return ExitCode.NOT_DONE;
     }
     return isAll ? ExitCode.OK : ExitCode.NOT_DONE;
   }

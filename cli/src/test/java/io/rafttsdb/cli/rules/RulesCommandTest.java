@@ -152,12 +152,12 @@ final class RulesCommandTest {
                   - {record: level, expr: 'sum(level{of="one"})', labels: {of: all}}
               - name: own
                 rules:
-                  - {record: harmless, expr: m}
                   - {record: total, expr: (total or 0 * m) + m}
+                  - {record: reader, expr: total or m}
+                  - {record: harmless, expr: m}
               - name: later
                 rules:
-                  - {record: harmless, expr: m}
-                  - {record: early, expr: '{__name__=~"lat."}'}
+                  - {record: early, expr: '2 * {__name__=~"lat."}'}
                   - {record: late, expr: m}
             """);
     try (NodesInProcess nodes = new NodesInProcess(directory, 1, "admin-api = true")) {
@@ -194,15 +194,20 @@ final class RulesCommandTest {
       assertThat(Program.run("rules", "backfill", "old", "x", "--start", "1h", "--url", url).out())
           .contains("has no group x in namespace old");
 
-      for (String group : List.of("own", "later")) {
-        Run refused = Program.run("rules", "backfill", "old", group, "--start", "1h", "--url", url);
-        assertThat(refused.exitCode()).isEqualTo(ExitCode.NOT_DONE);
-        assertThat(refused.out())
-            .contains(
-                group.equals("own") ? "total reads its own" : "early reads the later rule late");
+      Run later = Program.run("rules", "backfill", "old", "later", "--start", "1h", "--url", url);
+      assertThat(later.exitCode()).as(later.out() + later.err()).isZero();
+      String past = "%5B2h%5D%20offset%205m";
+      String sums = "sum_over_time(early" + past + ")/sum_over_time(late" + past + ")";
+      assertThat(nodes.get(0, "/api/v1/query?query=" + sums).body()).contains(",\"2\"]");
+
+      Run own = Program.run("rules", "backfill", "old", "own", "--start", "1h", "--url", url);
+      assertThat(own.exitCode()).isEqualTo(ExitCode.NOT_DONE);
+      assertThat(own.out()).contains("not backfilled: total, reader.");
+      assertThat(nodes.get(0, "/api/v1/query?query=harmless" + past).body()).contains("harmless");
+      for (String name : List.of("total", "reader")) {
+        assertThat(nodes.get(0, "/api/v1/query?query=" + name + past).body())
+            .contains("\"result\":[]");
       }
-      assertThat(nodes.get(0, "/api/v1/query?query=harmless%5B2h%5D%20offset%205m").body())
-          .contains("\"result\":[]");
     }
   }
 
