@@ -239,7 +239,7 @@ class HaPairTest {
     List<String> holes = new ArrayList<>();
     for (TimeSeries series : stored(node)) {
       List<Sample> samples = series.samples();
-      // Until two samples tell the rhythm of a series, ha_failover_timeout holds: 30 s.
+      // Until two samples tell the rhythm of a series, ha_failover_timeout holds: one minute.
       for (int i = 2; i < samples.size(); i++) {
         Sample before = samples.get(i - 1);
         long distanceMs = samples.get(i).timestampMs() - before.timestampMs();

@@ -82,6 +82,21 @@ final class DeduplicatorTest {
     assertThat(stored).as("all, or scrapes 4 to 7 and 17 to 19").isEqualTo(expected);
   }
 
+  /** A limit that docs/ha-pairs.md states: 1.8 times the assumed interval counts as no gap. */
+  @ParameterizedTest
+  @CsvSource({"60000, 7, 0", "60000, 8, 3", "15000, 7, 3"})
+  void aGapAfterTheFirstSampleIsJudgedByTheAssumedInterval(long assumedMs, int next, int filled) {
+    replicas.raiseClusterVersion(ClusterVersions.KNOWN);
+    replicas.apply(head ->
+        head.configure(
+            new Settings(2 * HOUR, 12 * HOUR)
+                .with(Settings.REPLICA_LABEL, "__replica__")
+                .with(Settings.FAILOVER_TIMEOUT, assumedMs)));
+    assertThat(scrapes("c", "a", 0, 0, next, next + 1, next + 2)).isEqualTo(4);
+
+    assertThat(scrapes("c", "b", 500, 2, 3, 4)).isEqualTo(filled);
+  }
+
   /** The first sample after a gap doubles the estimate of the interval, until the next one. */
   @ParameterizedTest
   @ValueSource(ints = {OldVersions.HA_FILLED_GAPS, ClusterVersions.KNOWN})
