@@ -60,10 +60,11 @@ final class ValueTimes {
 
   boolean isSurelyIn(int value, Selection range) {
     long span = value < spans.length() ? spans.get(value) : 0;
-    return span > 0 && (isInside((int) span, range) || isInside(span >>> Integer.SIZE, range));
+    return span > 0
+        && (isInside((int) span, range) || isInside((int) (span >>> Integer.SIZE), range));
   }
 
-  private boolean isInside(long tick, Selection range) {
+  private boolean isInside(int tick, Selection range) {
     return tick(range.minMs()) < tick && tick < tick(range.maxMs());
   }
 
