@@ -22,7 +22,10 @@ record CallLimits(
     return Math.min(doubled, deadlineNanos);
   }
 
-  /** A node answers a write, if only with 503, within the default attempt timeout. */
+  /**
+   * A node answers a write or a {@link TenantProbe}, if only with 503, within the default attempt
+   * timeout.
+   */
   static CallLimits ofWrite(ClientOptions options, Duration deadline) {
     return hedged(options, deadline, options.attemptTimeout(), Integer.MAX_VALUE);
   }

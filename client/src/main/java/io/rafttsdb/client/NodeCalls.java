@@ -109,7 +109,7 @@ final class NodeCalls {
         run(
                 probe::request,
                 OpenedBody.Whole.handler(RESPONSE_BYTES_MAX),
-                CallLimits.ofRead(options, deadline))
+                CallLimits.ofWrite(options, deadline))
             .responseWithin(deadline));
     Duration left = deadline.minusNanos(System.nanoTime() - startNanos);
     return left.isNegative() ? Duration.ZERO : left;

@@ -3,6 +3,7 @@ package io.rafttsdb.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import java.time.Duration;
 import java.util.List;
@@ -45,6 +46,26 @@ class TenantTest {
               "/api/v1/write [shop]",
               "/api/v1/admin/tsdb/delete_series [shop]");
       assertThat(node.asked().get(3).headers().get("Authorization")).containsExactly("Bearer s");
+    }
+  }
+
+  /** Hedges alone would come ever more rarely, and leave their connections open. */
+  @Test
+  void aProbeThatHangsEndsAfterTheAttemptTimeout() throws Exception {
+    Duration pause = Duration.ofDays(30);
+    try (StubNode node = new StubNode();
+        RaftTsdbClient client =
+            new RaftTsdbClient(
+                new ClientOptions(List.of(node.address()), Duration.ofMillis(100), pause, pause)
+                    .with(Credentials.NONE.forTenant("shop")))) {
+      node.thenHang();
+
+      // The call ends with its attempt, since the pause before the next one is beyond the deadline.
+      assertTimeoutPreemptively(
+          LONG,
+          () ->
+              assertThatThrownBy(() -> client.checkTenant(Duration.ofDays(1)))
+                  .isInstanceOf(ClusterUnavailable.class));
     }
   }
 
