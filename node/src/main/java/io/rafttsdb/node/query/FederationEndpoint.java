@@ -112,15 +112,16 @@ record FederationEndpoint(PromQl engine, Reads reads, InstantSource clock) {
       samples = newest(captured.select(selections), budget);
       indexes = captured.indexes();
     }
+    if (!names.isAnyRead() && !samples.stream().allMatch(FederatedSample::hasPlainNames)) {
+      renameRepeats(samples, names, budget);
+    }
+    samples.removeIf(sample -> sample.bits() == Samples.STALE);
     int found = samples.size();
     if (!isProtobuf) {
       samples.removeIf(sample -> sample.histogram() != null);
     }
     int leftOut = found - samples.size();
     read.quota().take(samples.size());
-    if (!names.isAnyRead() && !samples.stream().allMatch(FederatedSample::hasPlainNames)) {
-      renameRepeats(samples, names, budget);
-    }
     Map<String, List<FederatedSample>> families = families(samples, names, budget);
     String escaping = "; escaping=" + (names.isAnyRead() ? ANY_NAME : "underscores");
     HttpReply reply =
@@ -136,7 +137,10 @@ record FederationEndpoint(PromQl engine, Reads reads, InstantSource clock) {
     return read.mark(reply, indexes);
   }
 
-  /** Sorted by name, then by labels; a series that several selectors match appears once. */
+  /**
+   * Sorted by name, then by labels, and with the stale ones; a series that several selectors match
+   * appears once.
+   */
   private static List<FederatedSample> newest(List<List<SeriesView>> captured, BudgetScope budget) {
     List<FederatedSample> all = new ArrayList<>();
     FloatRun run = new FloatRun(RUN_SAMPLES);
@@ -187,9 +191,6 @@ record FederationEndpoint(PromQl engine, Reads reads, InstantSource clock) {
         hasMore = samples.next();
       }
     }
-    if (bits == Samples.STALE) {
-      return;
-    }
     if (!to.isEmpty() && to.getLast().metric().equals(metric)) {
       metric = to.getLast().metric();
     } else {
@@ -220,8 +221,8 @@ record FederationEndpoint(PromQl engine, Reads reads, InstantSource clock) {
 
   /**
    * Of series that become equal when their names are escaped, renames all but the one that needs no
-   * escaping, or else the first. The choice ignores their samples, so that it is the same at every
-   * scrape.
+   * escaping, or else the first. Series that the answer leaves out count too, or another would take
+   * over the name of a counter that has just ended. It still does once that has left the lookback.
    */
   private static void renameRepeats(
       List<FederatedSample> samples, FederatedNames names, BudgetScope budget) {

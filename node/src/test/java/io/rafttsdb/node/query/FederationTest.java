@@ -179,6 +179,24 @@ class FederationTest {
   }
 
   @Test
+  void aStaleSeriesKeepsItsNameFromOthers() throws Exception {
+    double stale = Double.longBitsToDouble(Samples.STALE);
+    server.store(Labels.of("__name__", "a_b"), 1, stale);
+    server.store(Labels.of("__name__", "a.b"), 2);
+    server.store(Labels.of("__name__", "c-d"), 3, stale);
+    server.store(Labels.of("__name__", "c.d"), 4);
+
+    assertThat(federate("match%5B%5D=%7B__name__=~%22.%2B%22%7D", "*/*").body())
+        .isEqualTo(
+            """
+            # TYPE U__a_2e_b untyped
+            U__a_2e_b{instance=""} 2 1700000000000
+            # TYPE U__c_2e_d untyped
+            U__c_2e_d{instance=""} 4 1700000000000
+            """);
+  }
+
+  @Test
   void joinedLabelsMergeNoSeries() throws Exception {
     server.store(Labels.of("__name__", "m", "a_b", "1;2"), 1);
     server.store(Labels.of("__name__", "m", "a:b", "1", "a_b", "2"), 2);
