@@ -18,6 +18,7 @@ import io.rafttsdb.node.monitor.SelfMonitor;
 import io.rafttsdb.node.query.LeftoverSeries;
 import io.rafttsdb.node.query.ReadEndpoints;
 import io.rafttsdb.node.read.ShardLocator;
+import io.rafttsdb.node.retention.RetentionLoop;
 import io.rafttsdb.node.rules.RuleFileLoader;
 import io.rafttsdb.node.rules.Rules;
 import io.rafttsdb.node.security.NodeSecurity;
@@ -445,6 +446,10 @@ public final class Node implements AutoCloseable {
 
   ShardLocator locator() {
     return reads.locator();
+  }
+
+  RetentionLoop retention() {
+    return placement.retention();
   }
 
   Router router() {

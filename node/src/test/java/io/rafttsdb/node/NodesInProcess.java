@@ -407,6 +407,11 @@ public final class NodesInProcess implements AutoCloseable {
     return Objects.requireNonNull(nodes[node]).locator().open(shards(node), demand, timeout);
   }
 
+  /** From now on, the shards that this node leads take no step of the cluster's retention. */
+  public void stopRetention(int node) {
+    Objects.requireNonNull(nodes[node]).retention().close();
+  }
+
   public RuleQueries ruleQueries(int node) {
     return Objects.requireNonNull(nodes[node]).queries().ofRules();
   }

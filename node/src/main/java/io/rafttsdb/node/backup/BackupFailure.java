@@ -9,8 +9,6 @@ final class BackupFailure extends Exception {
   private static final long serialVersionUID = 1L;
 
   enum Kind {
-    /** It passes within moments, so {@link ShardJobs#acrossSplits} tries again by itself. */
-    PASSING,
     /** Retry later or on another node. */
     NOT_NOW,
     /** A retry would fail in the same way. */
@@ -52,7 +50,7 @@ final class BackupFailure extends Exception {
   ApiError toApiError() {
     return new ApiError(
         switch (kind) {
-          case PASSING, NOT_NOW -> ApiError.Type.UNAVAILABLE;
+          case NOT_NOW -> ApiError.Type.UNAVAILABLE;
           case REFUSED -> ApiError.Type.EXECUTION;
         },
         getMessage());

@@ -19,6 +19,7 @@ import io.rafttsdb.storage.backup.BackupDirectory;
 import io.rafttsdb.storage.backup.BackupSource;
 import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.manifest.Beginning;
+import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,6 +41,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -330,10 +332,24 @@ public final class Backups {
       throw new BackupFailure(Kind.NOT_NOW, "another backup is being made on this node");
     }
     try {
-      return jobs.acrossSplits(shards -> attempt(into, shards, extent));
+      return jobs.acrossSplits(shards -> {
+        BackupBeginning beginning = new BackupBeginning(heldBeginnings(shards));
+        Optional<BackupDescription> made;
+        do {
+          made = attempt(into, shards, extent, beginning);
+        } while (made.isEmpty());
+        return made.get();
+      });
     } finally {
       exclusive.release();
     }
+  }
+
+  private static List<Beginning> heldBeginnings(ShardMap shards) {
+    return shards.routes().shards().stream()
+        .flatMap(shard -> shards.replica(shard).stream())
+        .map(replica -> replica.storage().manifest().beginning())
+        .toList();
   }
 
   /**
@@ -347,19 +363,28 @@ public final class Backups {
         + HexFormat.of().toHexDigits(random, 13);
   }
 
-  private BackupDescription attempt(BackupDirectory into, ShardMap shards, Extent extent)
+  /** Empty if the backup must be written again, with what {@code beginning} has learned. */
+  private Optional<BackupDescription> attempt(
+      BackupDirectory into, ShardMap shards, Extent extent, BackupBeginning beginning)
       throws BackupFailure, IOException, InterruptedException {
     String name = name(clock.instant(), shards.home().newUlid().low());
     Path blocks = into.begin(name);
     RemoteShares remote = new RemoteShares();
     gathering = remote;
     try {
+      List<RetentionStep> steps = beginning.steps();
       List<Written> shares =
           jobs.run(
               shards,
-              local -> writeOwn(shards, local, blocks, extent),
-              holder -> remote.order(holder, shards.home().newUlid(), extent));
-      requireOneBeginning(shares);
+              local -> writeOwn(shards, local, blocks, extent, steps),
+              holder ->
+                  remote.order(
+                      holder, new ShardJob.ShareOrder(shards.home().newUlid(), extent, steps)));
+      if (!beginning.accepts(shares.stream().flatMap(each -> each.beginnings.stream()).toList())) {
+        remote.close();
+        into.abandon(name);
+        return Optional.empty();
+      }
       BackupDescription description = describe(name, shards, shares);
       byte[] bytes = description.toBytes();
       if (bytes.length > BackupDescription.BYTES_MAX) {
@@ -373,7 +398,7 @@ public final class Backups {
       if (!remote.isEmpty()) {
         remoteShares.put(name, remote);
       }
-      return description;
+      return Optional.of(description);
     } catch (BackupFailure | IOException | InterruptedException | RuntimeException e) {
       remote.close();
       into.abandon(name);
@@ -385,29 +410,15 @@ public final class Backups {
 
   /** One node's share, by shard number. Only this node's has the state. */
   record Written(
-      Map<Integer, ShardBackup> shards,
-      List<List<Beginning.Step>> retentionSteps,
-      @Nullable BackupState state) {}
-
-  /**
-   * Shards take a step of retention moments apart. A backup from between would have only some
-   * series in its oldest time, and the cluster that restores it could not know that.
-   */
-  private static void requireOneBeginning(List<Written> shares) throws BackupFailure {
-    if (shares.stream().flatMap(share -> share.retentionSteps.stream()).distinct().count() > 1) {
-      throw new BackupFailure(
-          Kind.PASSING,
-          "retention has deleted the oldest samples in only some of the shards so far;"
-              + " check `raft-tsdb status`, and try again");
-    }
-  }
+      Map<Integer, ShardBackup> shards, List<Beginning> beginnings, @Nullable BackupState state) {}
 
   /**
    * Shard 0's entry comes after the request. If the table still lists the same shards there, no
    * child of theirs had taken a write by then, and shard 0 had not released its series. So these
    * shards have all that the backup promises, even if they are sealed or replaced afterwards.
    */
-  private Written writeOwn(ShardMap shards, List<HeldShard> local, Path blocks, Extent extent)
+  private Written writeOwn(
+      ShardMap shards, List<HeldShard> local, Path blocks, Extent extent, List<RetentionStep> steps)
       throws BackupFailure, IOException, InterruptedException {
     List<ShardReplica> replicas =
         Stream.concat(Stream.of(shards.home()), local.stream().map(HeldShard::replica)).toList();
@@ -416,8 +427,8 @@ public final class Backups {
         throw new BackupFailure(Kind.NOT_NOW, "a shard was split as the backup began; try again");
       }
       return new Written(
-          frozen.write(local, blocks, extent),
-          frozen.retentionSteps(local),
+          frozen.write(local, blocks, extent, steps),
+          frozen.beginnings(local),
           BackupState.of(frozen.state(shards.home())));
     }
   }
@@ -471,13 +482,13 @@ public final class Backups {
     try (ShareWriter.Frozen frozen =
         writer.freeze(local.stream().map(HeldShard::replica).toList())) {
       List<ShardBackup> written =
-          List.copyOf(frozen.write(local, staged.begin(name), extent).values());
+          List.copyOf(frozen.write(local, staged.begin(name), extent, order.steps()).values());
       BackupDescription share =
           new BackupDescription(
               name, shards.clusterId().toString(), shards.self().name(), written, null);
       var _ = staged.publish(name, share.toBytes());
       pulled.add(name, "");
-      return new ShardJob.Share(share, files(name), frozen.retentionSteps(local));
+      return new ShardJob.Share(share, files(name), frozen.beginnings(local));
     } finally {
       staged.abandon(name);
     }

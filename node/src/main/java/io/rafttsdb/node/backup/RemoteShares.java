@@ -60,10 +60,10 @@ final class RemoteShares implements BackupSource, AutoCloseable {
   private record ShareFile(Share share, long sizeBytes) {}
 
   /** Has a node write its share. */
-  Backups.Written order(ShardHolder holder, Ulid id, Backups.Extent extent)
+  Backups.Written order(ShardHolder holder, ShardJob.ShareOrder order)
       throws BackupFailure, IOException, InterruptedException {
-    Share share = new Share(holder, id);
-    ShardJob.Share answer = holder.run(ShardJob.BACKUP, new ShardJob.ShareOrder(id, extent));
+    Share share = new Share(holder, order.id());
+    ShardJob.Share answer = holder.run(ShardJob.BACKUP, order);
     shares.add(share);
     List<ShardBackup> written = answer.description().shards();
     Map<Integer, ShardBackup> byShard = new HashMap<>();
@@ -77,7 +77,7 @@ final class RemoteShares implements BackupSource, AutoCloseable {
             files.put(file, new ShareFile(share, sizeBytes));
           }
         });
-    return new Backups.Written(byShard, answer.retentionSteps(), null);
+    return new Backups.Written(byShard, answer.beginnings(), null);
   }
 
   boolean isEmpty() {

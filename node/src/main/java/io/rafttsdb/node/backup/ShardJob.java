@@ -2,6 +2,7 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.text.JsonRecords.MayBeAbsent;
 import io.rafttsdb.storage.manifest.Beginning;
+import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import java.util.Map;
@@ -28,15 +29,20 @@ record ShardJob<A extends Record, R extends Record>(
 
   record Nothing() {}
 
-  record ShareOrder(Ulid id, Backups.Extent extent) {}
+  /** The shards are written as if they had taken these {@code steps}. Release 0.4.0 has none. */
+  record ShareOrder(Ulid id, Backups.Extent extent, @MayBeAbsent List<RetentionStep> steps) {
+    ShareOrder {
+      steps = Objects.requireNonNullElse(steps, List.of());
+    }
+  }
 
-  /** {@code retentionSteps} has those of each shard; release 0.4.0 sends none. */
+  /** {@code beginnings} has that of each shard at its entry; release 0.4.0 sends none. */
   record Share(
       BackupDescription description,
       Map<String, Long> files,
-      @MayBeAbsent List<List<Beginning.Step>> retentionSteps) {
+      @MayBeAbsent List<Beginning> beginnings) {
     Share {
-      retentionSteps = Objects.requireNonNullElse(retentionSteps, List.of());
+      beginnings = Objects.requireNonNullElse(beginnings, List.of());
     }
   }
 

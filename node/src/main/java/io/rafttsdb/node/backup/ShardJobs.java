@@ -68,8 +68,8 @@ public final class ShardJobs {
   }
 
   /**
-   * Repeats an attempt that has failed because of a split, a move or another passing state, with
-   * the shards that there are then.
+   * Repeats an attempt that has failed because of a split or a move, with the shards that there are
+   * then.
    */
   <T> T acrossSplits(Attempt<T> attempt) throws BackupFailure, IOException, InterruptedException {
     long waitedNanos = 0;
@@ -85,16 +85,13 @@ public final class ShardJobs {
         // A replica that is deleted under the attempt can fail it in any way.
         boolean mayPass =
             e instanceof BackupFailure failure
-                && switch (failure.kind()) {
-                  case PASSING -> true;
-                  case NOT_NOW -> shards.isSplitting() || table.current().isSplitting();
-                  case REFUSED -> false;
-                };
+                && failure.kind() == Kind.NOT_NOW
+                && (shards.isSplitting() || table.current().isSplitting());
         if (!haveChanged(shards)
             && !((mayPass || haveMoved(shards)) && waitedNanos < SPLIT_WAIT_MAX.toNanos())) {
           throw e;
         }
-        log.debug("retrying because the shards are changing", e);
+        log.debug("retrying because a shard is being split or has moved", e);
       }
       Pause.of(PAUSE);
       waitedNanos += isRepeat ? System.nanoTime() - startNanos : 0;

@@ -11,6 +11,7 @@ import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -102,13 +103,16 @@ final class ShareWriter {
       return requireNonNull(tickets.get(replica)).state();
     }
 
-    /** The steps of the cluster's retention that each of these shards had taken. */
-    List<List<Beginning.Step>> retentionSteps(List<HeldShard> shards) {
-      return shards.stream().map(shard -> state(shard.replica()).beginning().steps()).toList();
+    List<Beginning> beginnings(List<HeldShard> shards) {
+      return shards.stream().map(shard -> state(shard.replica()).beginning()).toList();
     }
 
-    /** Returns what was written by shard number, in the given order. */
-    Map<Integer, ShardBackup> write(List<HeldShard> shards, Path directory, Backups.Extent extent)
+    /**
+     * Writes the shards as if they had taken these steps of retention. Returns what was written by
+     * shard number, in the given order.
+     */
+    Map<Integer, ShardBackup> write(
+        List<HeldShard> shards, Path directory, Backups.Extent extent, List<RetentionStep> steps)
         throws BackupFailure, IOException, InterruptedException {
       requireRoom(
           shards.stream().mapToLong(ShareWriter::inheritedBytes).sum(),
@@ -120,7 +124,8 @@ final class ShareWriter {
             extent == Backups.Extent.ALL
                 ? Optional.of(shard.replica().newUlid())
                 : Optional.empty();
-        written.add(requireNonNull(tickets.get(shard.replica())).write(directory, head));
+        long fromMs = state(shard.replica()).beginning().deletedUpToMs(steps);
+        written.add(requireNonNull(tickets.get(shard.replica())).write(directory, head, fromMs));
         written = ShardBackup.withTurnsInFirst(written); // at once, which bounds the memory
       }
       Map<Integer, ShardBackup> byShard = new LinkedHashMap<>();

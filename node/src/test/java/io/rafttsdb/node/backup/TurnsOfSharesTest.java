@@ -10,6 +10,7 @@ import io.rafttsdb.testing.Slow;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,7 +46,8 @@ final class TurnsOfSharesTest {
       var _ = holder.run(ShardJob.RESTORE, new ShardJob.RestoreOrder(1000, 999, turns));
 
       try (RemoteShares remote = new RemoteShares()) {
-        var shards = remote.order(holder, map.home().newUlid(), Backups.Extent.ALL).values();
+        var order = new ShardJob.ShareOrder(map.home().newUlid(), Backups.Extent.ALL, List.of());
+        var shards = remote.order(holder, order).shards().values();
         assertThat(shards).hasSize(SHARDS);
         assertThat(shards.stream().map(ShardBackup::turns).filter(each -> !each.isEmpty()))
             .singleElement()

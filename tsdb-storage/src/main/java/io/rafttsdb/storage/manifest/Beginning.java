@@ -75,6 +75,22 @@ public record Beginning(List<Step> steps, long atMs, long heldFromMs, long lostU
     return all;
   }
 
+  /**
+   * The same, as the shards that lack them must take them. A shard that is late, or has lost the
+   * entry in a repair, may have its part of a later import, which is spared.
+   */
+  public static List<RetentionStep> stepsToFollow(Collection<Beginning> shards) {
+    return stepsOfAny(shards).stream()
+        .map(step ->
+            new RetentionStep(
+                step,
+                shards.stream()
+                    .filter(each -> each.has(step))
+                    .mapToLong(Beginning::atMs)
+                    .reduce(step.upToMs, Math::min)))
+        .toList();
+  }
+
   private static List<Step> with(List<Step> steps, Step added) {
     return steps.stream().anyMatch(each -> each.covers(added))
         ? steps
@@ -94,6 +110,15 @@ public record Beginning(List<Step> steps, long atMs, long heldFromMs, long lostU
     return ofCluster.stream()
         .filter(step -> !has(step))
         .mapToLong(Step::upToMs)
+        .max()
+        .orElse(Long.MIN_VALUE);
+  }
+
+  /** The time up to which following these steps deletes; {@link Long#MIN_VALUE} if it has them. */
+  public long deletedUpToMs(List<RetentionStep> toFollow) {
+    return toFollow.stream()
+        .filter(each -> !has(each.step()))
+        .mapToLong(RetentionStep::upToMs)
         .max()
         .orElse(Long.MIN_VALUE);
   }

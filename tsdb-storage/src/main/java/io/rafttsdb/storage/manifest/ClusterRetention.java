@@ -192,23 +192,13 @@ public final class ClusterRetention {
 
   /** What a shard has to apply, in order: the steps that others have taken, and a new one. */
   public List<RetentionStep> stepsFor(Beginning shard) {
-    List<RetentionStep> steps = new ArrayList<>();
-    taken.forEach(step -> steps.add(new RetentionStep(step, sparingImportsMs(step))));
+    List<RetentionStep> steps =
+        new ArrayList<>(
+            Beginning.stepsToFollow(shards.stream().map(ShardHistory::beginning).toList()));
     if (upToMs != NEVER) {
       long number = taken.isEmpty() ? 1 : taken.getLast().number() + 1;
       steps.add(new RetentionStep(new Step(number, upToMs), upToMs));
     }
     return steps.stream().filter(each -> !shard.has(each.step())).toList();
-  }
-
-  /**
-   * A shard that is late, or has lost the entry in a repair, may have its part of a later import.
-   */
-  private long sparingImportsMs(Step step) {
-    return shards.stream()
-        .map(ShardHistory::beginning)
-        .filter(each -> each.has(step))
-        .mapToLong(Beginning::atMs)
-        .reduce(step.upToMs(), Math::min);
   }
 }

@@ -19,7 +19,6 @@ import io.rafttsdb.storage.manifest.ClusterRetention;
 import io.rafttsdb.storage.manifest.ShardHistory;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
@@ -78,22 +77,20 @@ final class RetentionAcrossNodesTest {
       limit(nodes, bytes / 2);
       awaitBeginning(nodes, 6);
 
-      backUpDuringStep(nodes, nodeWithShards(nodes, 1), 8);
-      backUpDuringStep(nodes, nodeWithShards(nodes, 2), 10);
+      long beginningMs = startMs + 8 * HOUR_MS;
+      stepInOneShard(nodes, beginningMs);
+      for (int node = 0; node < NODES; node++) { // with either shard, or both
+        assertThat(backUp(nodes, node).shards())
+            .extracting(shard -> shard.blocks().getFirst().minMs())
+            .containsExactly(beginningMs, beginningMs);
+      }
     }
   }
 
-  private static int nodeWithShards(NodesInProcess nodes, int count) {
-    return IntStream.range(0, NODES)
-        .filter(node -> nodes.shards(node).localReplicas().size() == 1 + count)
-        .findFirst()
-        .orElseThrow();
-  }
-
-  /** One shard takes a step, and the backup begins in the second that the other needs to follow. */
-  private void backUpDuringStep(NodesInProcess nodes, int node, int hour) throws Exception {
-    long beginningMs = startMs + hour * HOUR_MS;
-    var step = new Beginning.Step(100 + hour, beginningMs);
+  /** The other shard never follows, as if it had a split vote. */
+  private static void stepInOneShard(NodesInProcess nodes, long beginningMs) {
+    IntStream.range(0, NODES).forEach(nodes::stopRetention);
+    var step = new Beginning.Step(100, beginningMs);
     var ahead =
         new ShardHistory(
             new Beginning(List.of(step), beginningMs, Long.MAX_VALUE, Long.MIN_VALUE),
@@ -103,10 +100,9 @@ final class RetentionAcrossNodesTest {
             Long.MIN_VALUE,
             List.of());
     var plan = new ClusterRetention(List.of(ahead), 2 * HOUR_MS, OptionalLong.empty());
-    int first = nodes.shards(node).routes().shards().getFirst();
+    int first = nodes.shards(0).routes().shards().getFirst();
     await()
         .atMost(LIMIT)
-        .pollInterval(Duration.ofMillis(10))
         .until(() -> {
           for (int each = 0; each < NODES; each++) {
             ShardReplica replica = nodes.shards(each).replica(first).orElse(null);
@@ -117,16 +113,14 @@ final class RetentionAcrossNodesTest {
           }
           return false;
         });
+  }
 
+  private static BackupDescription backUp(NodesInProcess nodes, int node) throws Exception {
     var answer = nodes.post(node, "/api/v1/admin/tsdb/snapshot", new byte[0]);
-
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
     String name =
         JsonRecords.readData(answer.body().getBytes(UTF_8), AdminAnswer.Named.class).name();
-    Path backup = nodes.dataOf(node).resolve(DataDirectory.BACKUPS).resolve(name);
-    assertThat(BackupDescription.read(backup).shards())
-        .extracting(shard -> shard.blocks().getFirst().minMs())
-        .containsExactly(beginningMs, beginningMs);
+    return BackupDescription.read(nodes.dataOf(node).resolve(DataDirectory.BACKUPS).resolve(name));
   }
 
   private void writeHistory(NodesInProcess nodes) {
