@@ -125,8 +125,8 @@ final class RulesBackfillCommand implements Callable<Integer>, ClusterOptions.Se
       console.say(
           "not backfilled: "
               + order.leftOut().stream().map(Rule::name).collect(joining(", "))
-              + ". Each may read its own results, directly or through other rules, or depends on"
-              + " a rule that does. If that is not meant, exclude those results with a matcher");
+              + ". Each may read its own results or a later rule's, or depends on a rule that does."
+              + " If that is not meant, put its inputs first, or exclude them with a matcher");
       return ExitCode.NOT_DONE;
     }
     return isAll ? ExitCode.OK : ExitCode.NOT_DONE;

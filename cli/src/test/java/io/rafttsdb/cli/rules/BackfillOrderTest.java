@@ -24,19 +24,23 @@ final class BackfillOrderTest {
   }
 
   @Test
-  void aRuleFollowsItsInputsAndOnlyCyclesAndTheirReadersAreLeftOut() {
-    BackfillOrder order = order("a b", "x y", "b c", "y x + c", "z y", "c m", "d m");
+  void rulesThatReadLaterResultsAreLeftOutWithTheirReaders() {
+    BackfillOrder order = order("change m - previous", "previous m", "z change", "d previous");
 
-    assertThat(order.steps()).map(step -> step.rule().name()).containsExactly("c", "b", "a", "d");
-    assertThat(order.leftOut()).map(Rule::name).containsExactly("x", "y", "z");
+    assertThat(order.steps()).map(step -> step.rule().name()).containsExactly("previous", "d");
+    assertThat(order.leftOut()).map(Rule::name).containsExactly("change", "z");
   }
 
   @Test
-  void rulesThatMayRecordTheSameSeriesKeepTheirOrder() {
-    BackfillOrder order = order("a b", "a m", "b n");
+  void aRuleKnowsTheLaterOnesThatMayRecordItsSeries() {
+    BackfillOrder order = order("a n", "a m", "b n");
 
-    assertThat(order.steps()).map(step -> step.rule().expr()).containsExactly("n", "b", "m");
-    assertThat(order.steps().get(1).laterSiblings()).map(Rule::expr).containsExactly("m");
+    assertThat(order.steps().getFirst().laterSiblings()).map(Rule::expr).containsExactly("m");
+  }
+
+  @Test
+  void aRuleIsLeftOutIfOneThatWouldWinItsSeriesIs() {
+    assertThat(order("a b", "a m", "b n").leftOut()).map(Rule::expr).containsExactly("b", "m");
   }
 
   @ParameterizedTest
@@ -71,7 +75,7 @@ final class BackfillOrderTest {
   }
 
   @Test
-  void allOfKubePrometheusCanBeBackfilled() throws Exception {
+  void onlyOneGroupOfKubePrometheusReadsLaterResults() throws Exception {
     List<RuleGroup> groups =
         RuleFiles.groups(RuleFiles.find(List.of("src/test/resources/kube-prometheus")))
             .values()
@@ -79,6 +83,9 @@ final class BackfillOrderTest {
             .flatMap(List::stream)
             .toList();
 
-    assertThat(groups).isNotEmpty().flatMap(each -> BackfillOrder.of(each, "").leftOut()).isEmpty();
+    assertThat(groups)
+        .filteredOn(each -> !BackfillOrder.of(each, "").leftOut().isEmpty())
+        .map(RuleGroup::name)
+        .containsExactly("kube-apiserver-availability.rules");
   }
 }

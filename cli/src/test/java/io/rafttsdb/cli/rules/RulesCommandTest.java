@@ -195,16 +195,16 @@ final class RulesCommandTest {
           .contains("has no group x in namespace old");
 
       Run later = Program.run("rules", "backfill", "old", "later", "--start", "1h", "--url", url);
-      assertThat(later.exitCode()).as(later.out() + later.err()).isZero();
+      assertThat(later.exitCode()).isEqualTo(ExitCode.NOT_DONE);
+      assertThat(later.out()).contains("not backfilled: early.");
       String past = "%5B2h%5D%20offset%205m";
-      String sums = "sum_over_time(early" + past + ")/sum_over_time(late" + past + ")";
-      assertThat(nodes.get(0, "/api/v1/query?query=" + sums).body()).contains(",\"2\"]");
+      assertThat(nodes.get(0, "/api/v1/query?query=late" + past).body()).contains("late");
 
       Run own = Program.run("rules", "backfill", "old", "own", "--start", "1h", "--url", url);
       assertThat(own.exitCode()).isEqualTo(ExitCode.NOT_DONE);
       assertThat(own.out()).contains("not backfilled: total, reader.");
       assertThat(nodes.get(0, "/api/v1/query?query=harmless" + past).body()).contains("harmless");
-      for (String name : List.of("total", "reader")) {
+      for (String name : List.of("early", "total", "reader")) {
         assertThat(nodes.get(0, "/api/v1/query?query=" + name + past).body())
             .contains("\"result\":[]");
       }
