@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -152,17 +153,20 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
       throws IOException, InterruptedException {
     for (int tries = 1; ; tries++) {
       try {
-        return apply(name, files);
+        return apply(name, files, tries > 1);
       } catch (PlannedWrites.Overtaken e) {
         if (tries == PlannedWrites.TRIES_MAX) {
           throw e;
         }
         console.say("note: somebody else has changed the rules meanwhile, so apply starts again");
+        // Runs that pause alike would go on overtaking each other.
+        Pause.of(Duration.ofMillis(ThreadLocalRandom.current().nextLong(RETRY_PAUSE.toMillis())));
       }
     }
   }
 
-  private int apply(String name, SourceFiles files) throws IOException, InterruptedException {
+  private int apply(String name, SourceFiles files, boolean isRepeated)
+      throws IOException, InterruptedException {
     // The rules come first: reading them makes the node catch up, so its settings are current too.
     SortedMap<String, List<RuleGroup>> groups = RuleFiles.groups(files.rules());
     String path = name.equals(DEFAULT_SOURCE) ? place.toAbsolutePath().normalize().toString() : "";
@@ -205,7 +209,7 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
       }
     } else if (!obstacles.isEmpty()) {
       obstacles.forEach(console::say);
-      console.say("not done: nothing was changed");
+      console.say("not done: nothing " + (isRepeated ? "more " : "") + "was changed");
       return ExitCode.NOT_DONE;
     } else {
       // A node takes all settings or none, so nothing has changed if it refuses one.

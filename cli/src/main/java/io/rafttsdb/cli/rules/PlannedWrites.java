@@ -87,23 +87,22 @@ final class PlannedWrites {
   }
 
   /**
-   * Takes the groups that this run has claimed but not written off the record, or the next plan
-   * would count what somebody else has made as its own. One that is as the files say stays, since
-   * another run of this source may have written it. Returns false if it was overtaken.
+   * Takes the new groups that somebody else has made with other contents off the record, or the
+   * next plan would count them as its own. Returns false if it was overtaken.
    */
   private boolean withdrawClaims() throws IOException, InterruptedException {
     SortedMap<String, List<RuleGroup>> present = ClusterRules.present(cluster);
-    Set<String> withdrawn = new HashSet<>(plan.after().groups());
+    Set<String> withdrawn = new HashSet<>();
+    present.forEach((namespace, groups) -> {
+      for (RuleGroup group : groups) {
+        if (!writtenNamespaces.contains(namespace)
+            && !plan.wanted().getOrDefault(namespace, List.of()).contains(group)) {
+          withdrawn.add(SourceRecord.key(namespace, group.name()));
+        }
+      }
+    });
+    withdrawn.retainAll(plan.after().groups());
     withdrawn.removeAll(plan.before().groups());
-    plan.wanted()
-        .forEach((namespace, groups) -> {
-          for (RuleGroup group : groups) {
-            if (writtenNamespaces.contains(namespace)
-                || present.getOrDefault(namespace, List.of()).contains(group)) {
-              withdrawn.remove(SourceRecord.key(namespace, group.name()));
-            }
-          }
-        });
     known.put(SourceRecord.NAMESPACE, present.getOrDefault(SourceRecord.NAMESPACE, List.of()));
     try {
       for (SourceRecord stored : SourceRecord.allIn(present)) {

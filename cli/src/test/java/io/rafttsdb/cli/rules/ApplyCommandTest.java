@@ -263,8 +263,9 @@ final class ApplyCommandTest {
           applyBefore(SourceRecord.NAMESPACE, groups("other"), "team"); // overtakes the withdrawal
           return nodes.post(0, ClusterRules.path("jobs"), hand);
         });
-    for (int run = 0; run < 2; run++) {
-      assertThat(apply(ExitCode.NOT_DONE, "--source", "git")).contains("was not made by apply");
+    for (String end : List.of("nothing more was changed", "nothing was changed")) {
+      assertThat(apply(ExitCode.NOT_DONE, "--source", "git"))
+          .contains("was not made by apply", end);
     }
     assertThat(nodes.get(0, ClusterRules.path("jobs")).body()).contains("record: hand");
     assertThat(SourceRecord.allIn(rules()))
