@@ -72,16 +72,20 @@ final class RuleMemoryTest {
     assertThat(records(smallHeap.applied(""))).containsExactly("a", "b");
     assertThatThrownBy(() ->
             smallHeap.change(
-                new RuleStore.Target("", "more", false), UNLIMITED, all -> all.put("g", shorter)))
+                new RuleStore.Target("", "more", false, Map.of()),
+                UNLIMITED,
+                all -> all.put("g", shorter)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContainingAll("all rules together would exceed the limit", "-Xmx");
 
     smallHeap.change(
-        new RuleStore.Target("", "stored", false), UNLIMITED, all -> all.put("g", shorter));
+        new RuleStore.Target("", "stored", false, Map.of()),
+        UNLIMITED,
+        all -> all.put("g", shorter));
     assertThat(records(smallHeap.read(""))).containsExactly("a");
     long bytes = metric("raft_tsdb_rules_bytes");
 
-    smallHeap.change(new RuleStore.Target("", "stored", false), UNLIMITED, Map::clear);
+    smallHeap.change(new RuleStore.Target("", "stored", false, Map.of()), UNLIMITED, Map::clear);
     assertThat(records(smallHeap.read(""))).isEmpty();
     assertThat(bytes - metric("raft_tsdb_rules_bytes"))
         .isEqualTo(RuleGroup.memoryBytes(List.of(shorter)));
