@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.rafttsdb</groupId>
     <artifactId>raft-tsdb</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>0.5.0</version>
   </parent>
   <artifactId>benchmarks</artifactId>
   <description>JMH for the inner loops; whole-system benchmarks beside the peers.</description>

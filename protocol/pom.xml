@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.rafttsdb</groupId>
     <artifactId>raft-tsdb</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>0.5.0</version>
   </parent>
   <artifactId>protocol</artifactId>
   <description>The protobuf messages of remote write, remote read and OTLP, and the classes generated from them.</description>

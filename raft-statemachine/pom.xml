@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.rafttsdb</groupId>
     <artifactId>raft-tsdb</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>0.5.0</version>
   </parent>
   <artifactId>raft-statemachine</artifactId>
   <description>Commands, their encoding, and the Ratis state machine that applies them to one storage engine.</description>

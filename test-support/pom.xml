@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.rafttsdb</groupId>
     <artifactId>raft-tsdb</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>0.5.0</version>
   </parent>
   <artifactId>test-support</artifactId>
   <description>What the tests and benchmarks share: suites, seeds, ports, processes, and the report of failed and skipped tests.</description>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.rafttsdb</groupId>
     <artifactId>raft-tsdb</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>0.5.0</version>
   </parent>
   <artifactId>testkit</artifactId>
   <name>raft-tsdb test kit</name>

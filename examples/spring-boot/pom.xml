@@ -16,7 +16,7 @@
   <properties>
     <!-- The application runs on Java 17; the test kit runs a node, so Maven and the tests need 25. -->
     <java.version>17</java.version>
-    <raft-tsdb.version>0.5.0-SNAPSHOT</raft-tsdb.version>
+    <raft-tsdb.version>0.5.0</raft-tsdb.version>
     <!-- The test kit runs without these, too, but the JDK warns. -->
     <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
   </properties>
