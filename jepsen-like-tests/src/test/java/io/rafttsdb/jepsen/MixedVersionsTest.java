@@ -213,6 +213,17 @@ class MixedVersionsTest {
         });
   }
 
+  /** Only after 422 does the command go on to the next block, which it may have to repair. */
+  private static void assertNeedsTheUpgrade(NodeProcess node, String path) {
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(() -> {
+          var answer = node.request("POST", path);
+          assertThat(answer.body()).contains("upgrade and start every node", "remove-node");
+          assertThat(answer.statusCode()).isEqualTo(422);
+        });
+  }
+
   /**
    * The import shows what the backup has, and leaves a block to be moved and split. Only a founder
    * that runs the release carries it out.
@@ -226,11 +237,8 @@ class MixedVersionsTest {
     String path = "/api/v1/admin/tsdb/import?dir=" + URLEncoder.encode(backup, UTF_8);
     for (NodeProcess node : cluster.nodes()) {
       if (!runsRelease.test(node.name())) {
-        await()
-            .atMost(LIMIT)
-            .untilAsserted(() ->
-                assertThat(node.request("POST", path).body())
-                    .contains("upgrade and start every node"));
+        assertNeedsTheUpgrade(node, path);
+        assertNeedsTheUpgrade(node, path.replace("/import?", "/restore?"));
       }
     }
     assertThat(stored(asker)).flatMap(TimeSeries::samples).isEmpty();

@@ -29,17 +29,19 @@ final class BackupFailure extends Exception {
   }
 
   /**
-   * Before that version, an imported block hides the samples that arrive out of order meanwhile.
+   * Before that version, an imported block hides the samples that arrive out of order meanwhile. It
+   * is a refusal, so that the command goes on to a later block that it can repair.
    */
   static void requireSafeImports(int clusterVersion) throws BackupFailure {
     if (clusterVersion < ClusterVersions.LATE_SAMPLES) {
       throw new BackupFailure(
-          Kind.NOT_NOW,
-          "an import needs cluster version "
+          Kind.REFUSED,
+          "importing or restoring samples needs cluster version "
               + ClusterVersions.LATE_SAMPLES
               + ", and this cluster is at "
               + clusterVersion
-              + ": upgrade and start every node, then try again");
+              + ": upgrade and start every node, or take one that is gone for good out with"
+              + " `raft-tsdb remove-node`. Then try again");
     }
   }
 

@@ -49,6 +49,7 @@ final class Imports {
 
   private static final Logger log = LoggerFactory.getLogger(Imports.class);
 
+  private final ShardTable table;
   private final ShardJobs jobs;
   private final Uploads uploads;
   private final ShardCommands commands;
@@ -63,6 +64,7 @@ final class Imports {
       PeerClient peers,
       ClusterRoom room,
       InstantSource clock) {
+    this.table = table;
     this.jobs = jobs;
     this.uploads = uploads;
     this.commands = new ShardCommands(table, peers);
@@ -150,6 +152,7 @@ final class Imports {
 
   /** Prepares all shards for the blocks of a backup. Idempotent. */
   void restore(BackupDescription backup) throws BackupFailure, IOException, InterruptedException {
+    BackupFailure.requireSafeImports(table.current().clusterVersion());
     if (backup.upToMs() != Long.MIN_VALUE) {
       // Each shard gets all turns, since the backup's cluster may have divided the series
       // otherwise.
