@@ -119,6 +119,27 @@ final class ImportAgainTest {
   }
 
   @Test
+  void aWriteForALostBlockIsNotStoredAndDoesNotOutrankWhatRefillsIt() throws Exception {
+    String file = cluster.file(List.of(line("m", 0, 1)));
+    cluster.ran("import", file);
+    cluster.write("current", 1);
+    String block = cluster.blocks().getFirst().ulid();
+    cluster.damage(0, block);
+    cluster.failed("export", "m");
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() -> !cluster.nodes.replica(0).orElseThrow().files().missingBlocks().isEmpty());
+
+    HttpResponse<String> answer = write(line("m", 0, 2));
+
+    assertThat(answer.statusCode()).isEqualTo(503);
+    cluster.ran("drop-block", block, "--accept-loss");
+    assertThat(cluster.ran("import", file)).contains("1 imported");
+    assertThat(cluster.values("m")).containsExactly("1");
+    assertThat(answer.body()).contains(block, "move-leader");
+  }
+
+  @Test
   void anIncompleteBackupIsReported() throws Exception {
     cluster.ran("import", cluster.file(List.of(line("m", 0, 1), line("m", 64, 2))));
     String first = cluster.blocks().getFirst().ulid();

@@ -949,6 +949,14 @@ public final class Shard implements ShardReader, Closeable {
   }
 
   @Override
+  public Optional<Ulid> missingBlockFor(SampleBatch batch) {
+    return blocks == null
+        ? Optional.empty()
+        : EarlierValues.missingBlockFor(
+            manifest(), stats(), this::newestMsOf, blocks::missing, batch);
+  }
+
+  @Override
   public BitSet inOrderOverImports(SampleBatch batch, long nowMs) {
     return EarlierValues.inOrderOverImports(manifest(), stats(), this::newestMsOf, batch, nowMs);
   }

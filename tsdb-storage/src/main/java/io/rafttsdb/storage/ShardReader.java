@@ -34,6 +34,7 @@ import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.storage.model.Ulid;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
@@ -185,6 +186,12 @@ public interface ShardReader {
    */
   AppendResult.Applied compareWithEarlierValues(
       SampleBatch batch, AppendResult.Applied applied, RequestBudget budget);
+
+  /**
+   * A block that this node knows to be missing, and that {@link #compareWithEarlierValues} would
+   * need for this batch. Reads no file.
+   */
+  Optional<Ulid> missingBlockFor(SampleBatch batch);
 
   /**
    * The indexes of the samples that apply would store in order although an imported block may have

@@ -6,20 +6,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.api.AppendResult.Refused;
+import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.RateLimiter;
+import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.ProcessMark;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -426,6 +430,39 @@ final class CopiesTest {
     exportForTenMinutes();
     restore();
     refused(-DAY, 400, 9000);
+  }
+
+  @Test
+  void aRepeatAfterARestoreIsComparedWithoutTheBaseOfItsTurn() throws Exception {
+    observed(-2 * DAY, 0, 9000);
+    observed(-DAY, 20, 5000);
+    observed(-DAY, 80, 5060);
+    Path block = directory.resolve("backup").resolve(BlockShard.ulid(2).toString());
+    restore();
+    Shard tsdb = shard.tsdb();
+    tsdb.blocks().replayTo(-1);
+    try (BlockImport begun =
+        ShardFiles.beginImport(block, BlockLabels.NONE, List.of(tsdb.files()))) {
+      BackupBlock piece = begun.stage(0, () -> BlockShard.ulid(3)).pieces().getFirst();
+      shard.apply(
+          each -> each.importBlock(piece.ulid(), piece.minMs(), piece.endMs(), piece.facts()));
+    }
+    SampleBatch.Builder batch = new SampleBatch.Builder().series(labels);
+    for (Point point :
+        List.of(
+            new Point(-2 * DAY, 0, 9000),
+            new Point(-DAY, 20, 5000),
+            new Point(-DAY, 80, 5060),
+            new Point(-DAY, 80, 5061))) {
+      batch
+          .sample(BASE_MS + point.time * 1000, Double.doubleToRawLongBits(point.value))
+          .mark(ProcessMark.of(BASE_MS + point.start * 1000, false));
+    }
+    BitSet all = new BitSet();
+    all.set(0, 4);
+
+    assertThat(tsdb.conflictsAmong(batch.build(), all, RequestBudget.UNLIMITED).stream())
+        .containsExactly(3);
   }
 
   @Test

@@ -44,6 +44,9 @@ final class ImportRaceTest {
   private Shard tsdb;
   private long names;
 
+  /** The clock that names blocks. */
+  private long clockMs = BASE_MS;
+
   /** Has the value 7 of series "a" at the first two milliseconds. */
   private Path block;
 
@@ -74,7 +77,7 @@ final class ImportRaceTest {
   }
 
   private Ulid name() {
-    return new Ulid(++names << 16, names);
+    return new Ulid(clockMs << 16, ++names);
   }
 
   private static SampleBatch.Builder sample(String series, long timestampMs, double value) {
@@ -316,6 +319,31 @@ final class ImportRaceTest {
     assertThat(conflictsOf(blockWith(7, 1, DAY_MS), () -> {}, () -> {})).isZero();
 
     assertThat(conflictsWithImports(sample("a", BASE_MS + 1, 1).build(), BASE_MS).stream())
+        .isEmpty();
+    SampleBatch last = sample("a", BASE_MS + DAY_MS, 1).build();
+    assertThat(conflictsWithImports(last, BASE_MS + DAY_MS).stream()).isEmpty();
+  }
+
+  @Test
+  void aBlockFromTheFutureStaysOneIfItIsMergedAtItsEnd() throws Exception {
+    upgrade();
+    clockMs = BASE_MS - DAY_MS;
+    assertThat(conflictsIf(() -> {})).isZero();
+    assertThat(conflictsOf(blockWith(7, 2, 3), () -> {}, () -> {})).isZero();
+    clockMs = BASE_MS;
+    buildAndMerge();
+
+    assertThat(conflictsWithImports(sample("a", BASE_MS + 3, 1).build(), BASE_MS).stream())
+        .isEmpty();
+  }
+
+  @Test
+  void aBlockThatWasMadeUnderAClockAheadIsFromTheFutureUntilItsEnd() throws Exception {
+    upgrade();
+    clockMs = BASE_MS + Duration.ofHours(1).toMillis();
+    assertThat(conflictsIf(() -> {})).isZero();
+
+    assertThat(conflictsWithImports(sample("a", BASE_MS + 2, 1).build(), BASE_MS).stream())
         .isEmpty();
   }
 

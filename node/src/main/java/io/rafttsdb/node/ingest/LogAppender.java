@@ -23,6 +23,7 @@ import io.rafttsdb.storage.api.QueryFailure;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.Ulid;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.BitSet;
@@ -93,16 +94,21 @@ final class LogAppender {
   private record Write(
       ShardReplica replica, RequestBody body, long deadlineNanos, boolean beganWhileFull) {}
 
-  /** One attempt to append a slice. Its refusals count only if the append succeeds. */
+  /**
+   * One attempt to append a slice. Its refusals count only if the append succeeds.
+   *
+   * @param overImports see {@link ShardReader#inOrderOverImports}
+   */
   private record Attempt(
       RequestBody.Slice slice,
+      BitSet overImports,
       Refusals refusals,
       WriteBudget budget,
       Reservation series,
       Held late) {
 
     Attempt holding(Held room) {
-      return new Attempt(slice, refusals, budget, series, room);
+      return new Attempt(slice, overImports, refusals, budget, series, room);
     }
 
     void notePositions(AppendResult.Applied judged) {
@@ -335,8 +341,14 @@ final class LogAppender {
     try {
       RequestBody.Slice slice =
           decode(write, place, naming, refusals, new Allowance(budget, series::admit));
+      BitSet overImports =
+          write.replica.storage().inOrderOverImports(slice.batch(), clock.millis());
+      if (!overImports.isEmpty()) {
+        // For a copy without the conflicts. Only here can the request still wait for memory.
+        budget.charge((long) SliceCost.MEMORY_PER_LOG_BYTE * slice.bytes());
+      }
       budget.keepUsedPlus(0);
-      return new Attempt(slice, refusals, budget, series, Held.NOTHING);
+      return new Attempt(slice, overImports, refusals, budget, series, Held.NOTHING);
     } catch (BadRequest | TimeoutException | InterruptedException | RuntimeException | Error e) {
       series.giveBackAdmission();
       series.close();
@@ -401,8 +413,12 @@ final class LogAppender {
     }
     CompletableFuture<AppendResult> result = null;
     try {
-      BitSet conflicts = conflictsWithImports(batch, write);
-      SampleBatch kept = conflicts.isEmpty() ? batch : without(conflicts, attempt);
+      Optional<Ulid> missing = write.replica.storage().missingBlockFor(batch);
+      if (missing.isPresent()) {
+        throw unreadable(missing.get());
+      }
+      BitSet conflicts = conflictsWithImports(attempt, write);
+      SampleBatch kept = conflicts.isEmpty() ? batch : batch.without(conflicts);
       result =
           write.replica.append(
               kept,
@@ -417,7 +433,7 @@ final class LogAppender {
           : outcome;
     } finally {
       if (result == null) {
-        attempt.release();
+        attempt.abandon();
       } else {
         var _ = result.whenComplete((_, _) -> attempt.release());
       }
@@ -436,18 +452,13 @@ final class LogAppender {
   }
 
   /** A sample in order wins over all blocks, so a second value must stay out of the log. */
-  private BitSet conflictsWithImports(SampleBatch batch, Write write)
+  private BitSet conflictsWithImports(Attempt attempt, Write write)
       throws BadRequest, TimeoutException, InterruptedException {
     ShardReader storage = write.replica.storage();
-    BitSet samples = storage.inOrderOverImports(batch, clock.millis());
+    BitSet samples = attempt.overImports;
     return samples.isEmpty()
         ? samples
-        : compare(write, budget -> storage.conflictsAmong(batch, samples, budget));
-  }
-
-  private static SampleBatch without(BitSet samples, Attempt attempt) {
-    attempt.budget.charge((long) SliceCost.MEMORY_PER_LOG_BYTE * attempt.slice.bytes());
-    return attempt.slice.batch().without(samples);
+        : compare(write, budget -> storage.conflictsAmong(attempt.slice.batch(), samples, budget));
   }
 
   /** A sample is acknowledged only if no block has another value for its time. */
@@ -465,17 +476,22 @@ final class LogAppender {
     try (WriteBudget budget = memory.forComparison(write.deadlineNanos)) {
       return budget.run(COMPARISON_BYTES, () -> comparison.apply(budget));
     } catch (QueryFailure.MissingBlock e) {
-      throw new TimeoutException(
-          "can't compare the old samples of this request with block "
-              + e.ulid()
-              + ", which the leader can't read now. Retrying is safe, and succeeds once it has the"
-              + " block again. If `raft-tsdb drop-block` lists the block as lost, import a backup"
-              + " that has it, or drop it");
+      throw unreadable(e.ulid());
     } catch (QueryFailure e) {
       throw new TimeoutException(
           "can't compare the old samples of this request with the stored ones now, and retrying is safe: "
               + e.getMessage());
     }
+  }
+
+  private static TimeoutException unreadable(Ulid block) {
+    return new TimeoutException(
+        "can't compare the old samples of this request with block "
+            + block
+            + ", which the leader can't read now. Retrying is safe, and succeeds once it has the"
+            + " block again, or once `raft-tsdb move-leader` has made a node lead that has it. If"
+            + " `raft-tsdb drop-block` lists the block as lost, import a backup that has it, or"
+            + " drop it");
   }
 
   /** Such a sender waits for each answer, even if it is too far away to seem back to back. */

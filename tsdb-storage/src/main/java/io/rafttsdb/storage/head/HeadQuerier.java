@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.api.AdmissionState;
+import io.rafttsdb.storage.api.AppendResult.Unordered;
 import io.rafttsdb.storage.api.HeadGrowth;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
@@ -25,6 +26,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
+import io.rafttsdb.storage.model.ProcessMark;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;
@@ -223,6 +225,24 @@ public final class HeadQuerier {
   /** The labels of a series, also if it was dropped; empty once it has left memory. */
   public Labels labelsOfAny(long ref) {
     return head.labelsOfAny(ref);
+  }
+
+  /**
+   * What is stored of a sample whose turn has left the Head or was restored; null unless that turn
+   * has a base.
+   */
+  public Unordered.@Nullable Value asInPastTurn(Labels labels, SampleBatch batch, int sample) {
+    long mark = batch.mark(sample);
+    if (mark == ProcessMark.NONE) {
+      return null;
+    }
+    CounterValue base =
+        head.published().pastTurns().of(labels).baseAt(mark, batch.timestampMs(sample));
+    CounterValue value =
+        base == null
+            ? null
+            : new CounterValue(batch.valueBits(sample), batch.histogram(sample)).since(base);
+    return value == null ? null : new Unordered.Value(value.bits(), value.histogram());
   }
 
   /** Finds the series of a selection among the refs below {@code endRef}. */

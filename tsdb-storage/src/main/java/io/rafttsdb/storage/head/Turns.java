@@ -392,6 +392,16 @@ record Turns(List<Turn> all) {
     return value == null ? null : new Accepted(value, turns, false);
   }
 
+  /** The base of the turn at this time; null if it has none, or is that of another process. */
+  @Nullable CounterValue baseAt(long mark, long timestampMs) {
+    for (Turn turn : all.reversed()) {
+      if (turn.firstMs <= timestampMs) {
+        return turn.startMs == ProcessMark.startMs(mark) ? turn.base : null;
+      }
+    }
+    return null;
+  }
+
   /** Whether any turn is stored from zero, and not as sent. */
   boolean hasBase() {
     return all.stream().anyMatch(turn -> turn.base != null);

@@ -24,8 +24,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +73,7 @@ public final class EarlierValues {
   private final ShardQuerier queries;
   private final SampleBatch batch;
   private final Unordered unordered;
+  private final boolean isApplied;
   private final RequestBudget budget;
   private final BitSet compared = new BitSet();
 
@@ -81,10 +84,15 @@ public final class EarlierValues {
   private final BitSet hidden = new BitSet();
 
   private EarlierValues(
-      ShardQuerier queries, SampleBatch batch, Unordered unordered, RequestBudget budget) {
+      ShardQuerier queries,
+      SampleBatch batch,
+      Unordered unordered,
+      boolean isApplied,
+      RequestBudget budget) {
     this.queries = queries;
     this.batch = batch;
     this.unordered = unordered;
+    this.isApplied = isApplied;
     this.budget = budget;
   }
 
@@ -96,9 +104,52 @@ public final class EarlierValues {
     if (applied.unordered().isEmpty()) {
       return applied;
     }
-    EarlierValues values = new EarlierValues(queries, batch, applied.unordered(), budget);
+    EarlierValues values = new EarlierValues(queries, batch, applied.unordered(), true, budget);
     values.compare();
     return applied.withConflicts(batch, values.hidden, values.repeats);
+  }
+
+  /**
+   * A missing block that covers a sample which apply would store out of order. Such a sample has to
+   * stay out of the log, or it would outrank the import that brings the block's samples back.
+   */
+  public static Optional<Ulid> missingBlockFor(
+      Manifest manifest,
+      HeadStats head,
+      LongUnaryOperator newestMsOfRef,
+      Supplier<List<Ulid>> missing,
+      SampleBatch batch) {
+    long oldestMs = oldestSentMs(batch);
+    if (manifest.parts().stream().allMatch(part -> part.endMs() <= oldestMs)) {
+      return Optional.empty();
+    }
+    for (Ulid ulid : missing.get()) {
+      ManifestPart part = manifest.part(ulid).orElse(null);
+      for (int row = 0; part != null && row < batch.rowCount(); row++) {
+        for (int i = batch.sampleStart(row); i < batch.sampleEnd(row); i++) {
+          long timestampMs = batch.timestampMs(i);
+          if (timestampMs >= part.minMs()
+              && timestampMs < part.endMs()
+              && !batch.isStart(i)
+              && (timestampMs < head.minValidMs()
+                  || timestampMs <= newestMsOfRef.applyAsLong(batch.ref(row)))) {
+            return Optional.of(ulid);
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Without the starts, which may be days old, and are never stored out of order. */
+  private static long oldestSentMs(SampleBatch batch) {
+    long oldestMs = Long.MAX_VALUE;
+    for (int i = 0; i < batch.sampleCount(); i++) {
+      if (batch.timestampMs(i) < oldestMs && !batch.isStart(i)) {
+        oldestMs = batch.timestampMs(i);
+      }
+    }
+    return oldestMs;
   }
 
   /**
@@ -121,7 +172,7 @@ public final class EarlierValues {
     BitSet samples = new BitSet(0);
     for (ManifestPart part : manifest.parts()) {
       if (part.endMs() > fromMs) {
-        if (part.origin() == ManifestPart.Origin.HEAD || BlockAges.isAhead(part.endMs(), nowMs)) {
+        if (isFromTheFuture(part, nowMs)) {
           return samples;
         }
         endMs = Math.max(endMs, part.endMs());
@@ -140,11 +191,24 @@ public final class EarlierValues {
     return samples;
   }
 
+  /**
+   * Whether a part that reaches into the Head's time has samples of a clock that was ahead. The
+   * names tell that until the present has passed its end: it was imported or rewritten before its
+   * time, or that clock has cut it off, an hour or more after its end.
+   */
+  private static boolean isFromTheFuture(ManifestPart part, long nowMs) {
+    long enteredMs = part.sources().getLast().timeMs();
+    long madeMs = Math.min(enteredMs, part.ulid().timeMs());
+    return part.origin() == ManifestPart.Origin.HEAD
+        || BlockAges.isAhead(part.endMs(), Math.min(madeMs, nowMs))
+        || BlockAges.isAhead(enteredMs, nowMs);
+  }
+
   /** Those of these samples for whose time another value is served. Fails as a query does. */
   public static BitSet conflictsAmong(
       ShardQuerier queries, SampleBatch batch, BitSet samples, RequestBudget budget) {
-    EarlierValues values =
-        new EarlierValues(queries, batch, new Unordered(samples, new BitSet(0), Map.of()), budget);
+    Unordered all = new Unordered(samples, new BitSet(0), Map.of());
+    EarlierValues values = new EarlierValues(queries, batch, all, false, budget);
     values.compare();
     return values.hidden;
   }
@@ -296,7 +360,7 @@ public final class EarlierValues {
       }
       if (hasMore && served.timestampMs() == timestampMs) {
         boolean isAccepted = unordered.accepted().get(i);
-        if (isSame(served, i)) {
+        if (isSame(served, series.labels(), i)) {
           repeats.set(i, !isAccepted);
         } else {
           hidden.set(i, isAccepted);
@@ -306,8 +370,12 @@ public final class EarlierValues {
     return new Gap(gapMinMs, hasMore ? served.timestampMs() - 1 : stretch.maxMs);
   }
 
-  private boolean isSame(SampleCursor served, int sample) {
-    Unordered.Value value = unordered.raised().get(sample);
+  /** Compares what apply stores, which for a counter may be less than what was sent. */
+  private boolean isSame(SampleCursor served, Labels labels, int sample) {
+    Unordered.Value value =
+        isApplied
+            ? unordered.raised().get(sample)
+            : queries.head().asInPastTurn(labels, batch, sample);
     long bits = value == null ? batch.valueBits(sample) : value.bits();
     NativeHistogram histogram = value == null ? batch.histogram(sample) : value.histogram();
     return histogram == null
