@@ -10,10 +10,12 @@ import io.rafttsdb.node.shard.RecordedRows;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AgeLimit;
+import io.rafttsdb.storage.api.QueryFailure;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Outcome;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.time.InstantSource;
 import java.util.BitSet;
@@ -35,10 +37,11 @@ public record TransactionAppender(HeadGauge head, InstantSource clock) implement
       return new Proposal(leader.proposals().commit(transaction), 0, 0);
     }
     SampleBatch samples = withinAgeLimit(all, leader.storage());
+    SampleBatch fresh = withoutConflicts(samples, leader.storage());
     long lateBeforeMs = LateRoom.lateBeforeMs(leader.storage());
     Held late =
         head.late()
-            .reserve(leader, lateBytes(samples, lateBeforeMs, leader.storage()))
+            .reserve(leader, lateBytes(fresh, lateBeforeMs, leader.storage()))
             .orElseThrow(() -> new TimeoutException(LateRoom.NO_ROOM));
     Reservation room = head.newReservation(false);
     Runnable release =
@@ -47,7 +50,7 @@ public record TransactionAppender(HeadGauge head, InstantSource clock) implement
           late.close();
         };
     try {
-      SampleBatch kept = admitted(samples, lateBeforeMs, leader.storage(), room);
+      SampleBatch kept = admitted(fresh, lateBeforeMs, leader.storage(), room);
       CompletableFuture<Outcome> outcome =
           leader
               .proposals()
@@ -59,7 +62,7 @@ public record TransactionAppender(HeadGauge head, InstantSource clock) implement
       var _ = outcome.whenComplete((_, _) -> release.run());
       return new Proposal(
           outcome,
-          samples.sampleCount() - kept.sampleCount(),
+          fresh.sampleCount() - kept.sampleCount(),
           all.sampleCount() - samples.sampleCount());
     } catch (RuntimeException e) {
       release.run();
@@ -80,6 +83,30 @@ public record TransactionAppender(HeadGauge head, InstantSource clock) implement
       rows.set(row, last < samples.sampleStart(row) || samples.timestampMs(last) >= oldestMs);
     }
     return rows.cardinality() == samples.rowCount() ? samples : only(rows, samples);
+  }
+
+  /**
+   * An imported or restored value stays, as it does against a write. The size of a transaction
+   * limits the memory, since only its series are read, a few hundred at a time.
+   */
+  private SampleBatch withoutConflicts(SampleBatch samples, ShardReader storage)
+      throws TimeoutException {
+    BitSet overImports = storage.inOrderOverImports(samples, clock.millis());
+    if (overImports.isEmpty()) {
+      return samples;
+    }
+    BitSet conflicts;
+    try {
+      conflicts = storage.conflictsAmong(samples, overImports, RequestBudget.UNLIMITED);
+    } catch (QueryFailure e) {
+      throw new TimeoutException(
+          "can't compare the results with the imported values now: " + e.getMessage());
+    }
+    BitSet rows = new BitSet();
+    for (int row = 0; row < samples.rowCount(); row++) {
+      rows.set(row, conflicts.get(samples.sampleStart(row), samples.sampleEnd(row)).isEmpty());
+    }
+    return conflicts.isEmpty() ? samples : only(rows, samples);
   }
 
   private static long lateBytes(SampleBatch samples, long lateBeforeMs, ShardReader storage) {

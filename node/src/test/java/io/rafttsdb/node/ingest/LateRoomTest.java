@@ -12,13 +12,18 @@ import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.LateStats;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.Integration;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,7 +45,7 @@ final class LateRoomTest {
   private static final long LIMIT_BYTES = 16 << 20;
   private static final int SERIES = 2_000;
 
-  private final long nowMs = System.currentTimeMillis();
+  private final long nowMs = System.currentTimeMillis() / 1000 * 1000;
   private final long lateMs = (nowMs - Duration.ofDays(1).toMillis()) / 1000 * 1000;
 
   @TempDir Path directory;
@@ -49,7 +54,11 @@ final class LateRoomTest {
 
   @BeforeEach
   void start() throws Exception {
-    nodes = new NodesInProcess(directory, 1, "storage.head-bytes-max = 16MiB");
+    nodes =
+        new NodesInProcess(
+            directory,
+            1,
+            "admin-api = true, storage.free-bytes-margin = 1MiB, storage.head-bytes-max = 16MiB");
     nodes.startAll();
     nodes.awaitReady(0);
     replica = nodes.replica(0).orElseThrow();
@@ -142,6 +151,52 @@ final class LateRoomTest {
       assertThat(number).as("requests until a cut").isLessThan(1000);
       deliver(many("ended", number, lateMs));
     }
+
+    assertThat(storeInAFullPool(many("ended", 0, lateMs)).http().status()).isEqualTo(204);
+  }
+
+  @Test
+  void aConflictWithAnImportIsAnsweredWhileOtherWritesHoldAllMemoryForDecoding() throws Exception {
+    importValueAtPresent(Labels.of("__name__", "m", "id", "0"));
+    RawRequest request = new RawRequest();
+    for (int id = 0; id < 20; id++) {
+      request.field(RawRequest.SERIES, series("m", "" + id, nowMs));
+    }
+
+    assertThat(storeInAFullPool(request).http().status()).isEqualTo(400);
+  }
+
+  @Test
+  void aRuleDoesNotReplaceAnImportedValue() throws Exception {
+    importValueAtPresent(Labels.of("__name__", "recorded"));
+    HeadGauge head = new HeadGauge(() -> List.of(replica), LIMIT_BYTES, System::nanoTime);
+    TransactionAppender rules = new TransactionAppender(head, InstantSource.system());
+
+    var _ = rules.propose(replica, recorded(nowMs)).outcome().get();
+    var _ = rules.propose(replica, recorded(nowMs + 1000)).outcome().get();
+
+    assertThat(query("recorded%5B1m%5D", nowMs + 1000)).contains("\"7\"]", "\"0\"]");
+  }
+
+  /** The value is 7. */
+  private void importValueAtPresent(Labels labels) throws Exception {
+    Ulid name = replica.newUlid();
+    Path source = Files.createDirectory(directory.resolve("source"));
+    try (Shard other = new Shard()) {
+      other.configure(new Settings(Duration.ofHours(2).toMillis(), 0));
+      SampleBatch.Builder batch = new SampleBatch.Builder();
+      var _ = other.append(batch.series(labels).sample(nowMs, Double.doubleToLongBits(7)).build());
+      other.publish(0);
+      try (ShardSnapshot snapshot = other.snapshot()) {
+        var _ = snapshot.writeBlocks(source, name);
+      }
+    }
+    var answer = nodes.post(0, "/api/v1/admin/tsdb/import?dir=" + source, new byte[0]);
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+  }
+
+  /** Other writes take all memory for decoding once the request is decoded. */
+  private WriteReply storeInAFullPool(RawRequest request) throws Exception {
     long deadlineNanos = System.nanoTime() + NodesInProcess.LIMIT.toNanos();
     WriteMemory memory = new WriteMemory(new HeapPlan(64 << 20, LIMIT_BYTES));
     BlockingQueue<RequestDecoder> decoders = new ArrayBlockingQueue<>(1);
@@ -163,10 +218,10 @@ final class LateRoomTest {
 
     WriteReply reply =
         new LogAppender(table, clock, head, memory, decoders)
-            .store(replica, RequestBody.snappy(many("ended", 0, lateMs).body()), deadlineNanos);
+            .store(replica, RequestBody.snappy(request.body()), deadlineNanos);
 
     assertThat(others.used()).isPositive();
-    assertThat(reply.http().status()).isEqualTo(204);
+    return reply;
   }
 
   private static Transaction recorded(long timestampMs) {
