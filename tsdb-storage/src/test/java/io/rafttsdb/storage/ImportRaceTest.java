@@ -325,6 +325,21 @@ final class ImportRaceTest {
   }
 
   @Test
+  void theCutOfASlowImportIsNotFromTheFuture() throws Exception {
+    upgrade();
+    long entryMs = BASE_MS + Duration.ofMinutes(30).toMillis();
+    Step meanwhile =
+        () -> {
+          write("b", entryMs, 1);
+          write("b", BASE_MS + 1, 1);
+        };
+    assertThat(conflictsIf(meanwhile)).isZero();
+
+    assertThat(conflictsWithImports(sample("a", BASE_MS + 2, 1).build(), entryMs).stream())
+        .containsExactly(0);
+  }
+
+  @Test
   void aBlockFromTheFutureStaysOneIfItIsMergedAtItsEnd() throws Exception {
     upgrade();
     clockMs = BASE_MS - DAY_MS;

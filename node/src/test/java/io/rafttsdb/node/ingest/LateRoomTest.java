@@ -25,6 +25,7 @@ import io.rafttsdb.testing.Integration;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -33,6 +34,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -176,6 +178,21 @@ final class LateRoomTest {
     var _ = rules.propose(replica, recorded(nowMs + 1000)).outcome().get();
 
     assertThat(query("recorded%5B1m%5D", nowMs + 1000)).contains("\"7\"]", "\"0\"]");
+  }
+
+  @Test
+  void anUnreadableImportHoldsUpNoRule() throws Exception {
+    importValueAtPresent(Labels.of("__name__", "recorded"));
+    try (Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.filter(each -> each.endsWith("chunks/000001")).toList()) {
+        Files.write(file, new byte[(int) Files.size(file)], StandardOpenOption.WRITE);
+      }
+    }
+    HeadGauge head = new HeadGauge(() -> List.of(replica), LIMIT_BYTES, System::nanoTime);
+    TransactionAppender rules = new TransactionAppender(head, InstantSource.system());
+
+    assertThat(rules.propose(replica, recorded(nowMs)).outcome())
+        .succeedsWithin(NodesInProcess.LIMIT);
   }
 
   /** The value is 7. */

@@ -198,7 +198,8 @@ public final class EarlierValues {
    */
   private static boolean isFromTheFuture(ManifestPart part, long nowMs) {
     long enteredMs = part.sources().getLast().timeMs();
-    long madeMs = Math.min(enteredMs, part.ulid().timeMs());
+    // The cut that an import causes has the time at which that import began in its name.
+    long madeMs = part.isLate() ? nowMs : Math.min(enteredMs, part.ulid().timeMs());
     return part.origin() == ManifestPart.Origin.HEAD
         || BlockAges.isAhead(part.endMs(), Math.min(madeMs, nowMs))
         || BlockAges.isAhead(enteredMs, nowMs);
