@@ -143,9 +143,9 @@ final class RuleLimitsTest {
   @Test
   void aStoredGroupWhoseNameIsTooLongForAKeyStillAlerts() throws Exception {
     String file =
-        "groups: [{name: %s, interval: 500ms, rules: [{alert: LongName, for: 1s, expr: vector(1)}]}]";
-    assertThat(store(List.of(new Change("rules/ns", file.formatted("\u4e16".repeat(120))))))
-        .isTrue();
+        "groups: [{name: %s, interval: 500ms, rules: [{alert: LongName, for: 1s, expr: vector(1)}]}]"
+            .formatted("\u4e16".repeat(120));
+    assertThat(store(List.of(new Change("rules/ns", file)))).isTrue();
 
     awaitSent("LongName");
     assertThat(errors().getFirst()).contains("expected at most 1024", "shorten its name");
