@@ -21,7 +21,8 @@ final class MetricsWriterTest {
   /** A call gives up at once if its next attempt would come after its deadline. */
   @Test
   void aSampleWaitsForTheClusterUntilTheClientIsClosed() throws Exception {
-    HttpServer unavailable = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    HttpServer unavailable =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     unavailable.createContext(
         "/",
         exchange -> {
