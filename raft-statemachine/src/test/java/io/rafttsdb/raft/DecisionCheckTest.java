@@ -129,6 +129,8 @@ class DecisionCheckTest {
     cluster.stop(restarted);
     ShardReplica unverified = cluster.start(restarted);
     unverified.awaitReadable(PATIENCE);
+    // If the stop has lost a reply, only another entry tells the leader how far that node is.
+    assertThat(cluster.write(batch("b", 0, 0))).isInstanceOf(AppendResult.Applied.class);
     first.membership().transfer(unverified.self(), PATIENCE);
     await().atMost(PATIENCE).until(unverified::isReadyLeader);
     assertThatThrownBy(() -> TestCluster.append(unverified, batch("a", 0, 0)).get())
