@@ -13,7 +13,7 @@ public enum RefusalReason {
   OUT_OF_ORDER(
       "Give each sender of this series its own label, or raise the setting out_of_order_window."),
   CONFLICTING(
-      "Two sources write this series. Give each its own label, or make them an HA pair; check that no relabeling drops that label. For OTLP, see the setting distinct_sources."),
+      "Two sources write this series, or an import has another value. Give each its own label, or make them an HA pair; check that no relabeling drops that label. For OTLP, see the setting distinct_sources."),
   OTHER_PROCESS(
       "Several processes write this counter, and only one counts at a time. Give each its own service.instance.id."),
   SHARED_SERIES(
@@ -43,7 +43,8 @@ public enum RefusalReason {
       "Check the sender's URL, protocol, compression and, with tenants, its header X-Scope-OrgID."),
   TENANT_HEADER(
       "To keep tenants apart, run `raft-tsdb settings tenant_label=tenant` (read docs/tenants.md first). To let all share series and rules, remove the header X-Scope-OrgID from the client. A client that names its tenant in THANOS-TENANT must send X-Scope-OrgID instead."),
-  UNAVAILABLE("The sender should retry. If this goes on, see `raft-tsdb status` and the example."),
+  UNAVAILABLE(
+      "The sender should retry. A restart or an election causes a few. If this goes on, see `raft-tsdb status`, and the reason in `raft-tsdb senders`."),
   RATE_LIMIT(
       "The sender should retry, and falls behind while this goes on. Send fewer samples, or raise the setting max_sample_rate_per_tenant, for this tenant or for all.");
 
