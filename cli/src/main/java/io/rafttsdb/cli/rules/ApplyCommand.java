@@ -8,6 +8,7 @@ import io.rafttsdb.cli.command.ClusterSettings;
 import io.rafttsdb.cli.command.CommandConsole;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.Randomness;
 import io.rafttsdb.cli.command.Refused;
 import io.rafttsdb.cli.command.Rejected;
 import io.rafttsdb.cli.command.SourceRecord;
@@ -36,7 +37,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -160,7 +160,7 @@ public final class ApplyCommand implements Callable<Integer>, ClusterOptions.Act
         }
         console.say("note: somebody else has changed the rules meanwhile, so apply starts again");
         // Runs that pause alike would go on overtaking each other.
-        Pause.of(Duration.ofMillis(ThreadLocalRandom.current().nextLong(RETRY_PAUSE.toMillis())));
+        Pause.of(Duration.ofMillis(Randomness.secure().nextLong(RETRY_PAUSE.toMillis())));
       }
     }
   }
