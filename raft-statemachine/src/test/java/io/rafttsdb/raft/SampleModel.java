@@ -33,7 +33,7 @@ import java.util.TreeSet;
 /**
  * What a shard holds, as maps: by each part of the manifest, and of the Head in order and out of
  * order, which sample each series has at which time. It takes from an engine only which samples
- * were refused, and what the manifest says.
+ * were refused, which series a delete has dropped, and what the manifest says.
  */
 final class SampleModel {
 
@@ -85,8 +85,11 @@ final class SampleModel {
           append(transaction.samples(), Objects.requireNonNull(taken.samples()), before, after);
         }
       }
-      case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs) when isDone(result) ->
-          delete(matchers, minMs, maxMs);
+      case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs)
+          when isDone(result) -> {
+        delete(matchers, minMs, maxMs);
+        forgetDropped(after);
+      }
       default -> {}
     }
     Set<Ulid> dropped =
@@ -188,6 +191,20 @@ final class SampleModel {
       part.forEach((labels, samples) -> {
         if (isMatched(matchers, labels)) {
           samples.subMap(minMs, true, maxMs, true).clear();
+        }
+      });
+    }
+  }
+
+  /** A delete may drop a series that it leaves empty, whose next sample is then in order. */
+  private void forgetDropped(Shard tsdb) {
+    if (tsdb.clusterVersion() < ClusterVersions.LATE_SAMPLES) {
+      return;
+    }
+    for (Map<Labels, Held> head : List.of(inOrder, outOfOrder)) {
+      head.forEach((labels, held) -> {
+        if (tsdb.refOf(labels) == SampleBatch.NO_REF) {
+          assertThat(held.take(Long.MIN_VALUE, Long.MAX_VALUE)).as("dropped %s", labels).isEmpty();
         }
       });
     }

@@ -58,7 +58,10 @@ class ShardSimulationTest {
     }
   }
 
-  @SeededTest(value = SEEDS, quick = 2)
+  @SeededTest(
+      value = SEEDS,
+      quick = 2,
+      regressions = {83240601, 83240603})
   void invariantsHoldAfterEachEvent(long seed, @TempDir(factory = InMemory.class) Path directory)
       throws Exception {
     run(seed, directory, Mutant.NONE, TALLY);
