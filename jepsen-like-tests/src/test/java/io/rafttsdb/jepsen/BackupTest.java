@@ -209,9 +209,11 @@ class BackupTest {
     long newestMs = expected.values().stream().mapToLong(NavigableMap::lastKey).max().orElseThrow();
     Map<String, String> labels = expected.keySet().iterator().next();
     try (RaftTsdbClient client = restored.client()) {
+      for (long takenMs :
+          List.of(expected.get(labels).firstKey(), expected.get(labels).lastKey())) {
+        assertThat(write(client, labels, takenMs)).isInstanceOf(WriteOutcome.Refused.class);
+      }
       assertThat(write(client, labels, newestMs + 1)).isInstanceOf(WriteOutcome.Acknowledged.class);
-      assertThat(write(client, labels, newestMs - 100_000))
-          .isInstanceOf(WriteOutcome.Refused.class);
     }
     importForeign(node, newestMs);
     WriteLoad load = workshop.use(WriteLoad.start(restored, 2, 10, SEED));

@@ -129,6 +129,10 @@ class EveryCommandTest {
     assertThat(launcher.run(0, "rules", "check", rules.toString())).contains("1 group, 1 rule");
     assertThat(launcher.run(0, "rules", "load", "--url", url, rules.toString())).contains("rooms");
     assertThat(launcher.run(0, "rules", "list", "--url", url)).contains("rooms");
+    assertThat(launcher.run(0, "apply", "--url", url, "--adopt", rules.toString()))
+        .contains("rooms");
+    assertThat(launcher.run(0, "apply", "--url", url, "--diff", rules.toString()))
+        .contains("no difference");
     String exported = workshop.directory().resolve("rules").toString();
     assertThat(launcher.run(0, "rules", "export", "--url", url, exported)).contains("rooms.yml");
     assertThat(launcher.run(0, "bench", "--url", url, "--series", "20", "--duration", "1s"))

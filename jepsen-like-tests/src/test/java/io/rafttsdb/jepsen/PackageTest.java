@@ -36,6 +36,9 @@ class PackageTest {
 
   private static final String NOBODY = "65534";
 
+  /** Otherwise Java would start without an unusable cache, and nobody would see it. */
+  private static final String NEEDS_CACHE = "RAFT_TSDB_JAVA_OPTS=-XX:AOTMode=on";
+
   @RegisterExtension final Workshop workshop = new Workshop();
 
   private final HttpClient client = HttpClient.newHttpClient();
@@ -65,7 +68,9 @@ class PackageTest {
       int port = workshop.ports().nextWith(1, 2, 1000, 1001, 1002);
       URI http = URI.create("http://127.0.0.1:" + port);
 
-      ServerProcess before = server("before", anybody, earlier, data, port);
+      // Built without Git, as here, a package of 0.4.0 can't use its startup cache.
+      List<String> uncached = anybody.stream().filter(each -> !each.equals(NEEDS_CACHE)).toList();
+      ServerProcess before = server("before", uncached, earlier, data, port);
       awaitReady(before, http);
       long nowMs = System.currentTimeMillis();
       var answer =
@@ -128,8 +133,7 @@ class PackageTest {
       Files.createSymbolicLink(tools.resolve(tool), Path.of("/usr/bin", tool));
     }
     List<String> command = new ArrayList<>(List.of("env", "-i", "JAVA_HOME=/nowhere"));
-    // Not on, it would start without the cache, and nobody would see it.
-    command.addAll(List.of("PATH=" + tools, "RAFT_TSDB_JAVA_OPTS=-XX:AOTMode=on"));
+    command.addAll(List.of("PATH=" + tools, NEEDS_CACHE));
     if (System.getProperty("user.name").equals("root")) {
       Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxrwxrwx"));
       command.addAll(
