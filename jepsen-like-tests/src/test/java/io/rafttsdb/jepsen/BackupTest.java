@@ -207,10 +207,10 @@ class BackupTest {
     assertThat(again.output()).contains(" present").doesNotContain(" imported");
 
     long newestMs = expected.values().stream().mapToLong(NavigableMap::lastKey).max().orElseThrow();
-    Map<String, String> labels = expected.keySet().iterator().next();
+    var one = expected.entrySet().iterator().next();
+    Map<String, String> labels = one.getKey();
     try (RaftTsdbClient client = restored.client()) {
-      for (long takenMs :
-          List.of(expected.get(labels).firstKey(), expected.get(labels).lastKey())) {
+      for (long takenMs : List.of(one.getValue().firstKey(), one.getValue().lastKey())) {
         assertThat(write(client, labels, takenMs)).isInstanceOf(WriteOutcome.Refused.class);
       }
       assertThat(write(client, labels, newestMs + 1)).isInstanceOf(WriteOutcome.Acknowledged.class);
