@@ -373,6 +373,9 @@ class PushDownTest {
     "max_over_time((increase(m_total[1h]) > 3000)[10m:1m]), 3602.5",
     "rate((sum(m_total) or sum(2 * m_total))[10m:1s]), 1",
     "rate((last_over_time(m_total[1m]) or 2 * m_total)[10m:1s]), 1",
+    "rate((sum(3 * m_total) - sum(m_total + 5))[50m:5s]), 2",
+    "rate((m_total + last_over_time(m_total[1m]))[10m:1s]), 2",
+    "rate(avg(m_total)[10m:1s]), 1",
     "count(increase(m_total[1h])), 1",
     "sum(irate(m_total[1h])), 1"
   })

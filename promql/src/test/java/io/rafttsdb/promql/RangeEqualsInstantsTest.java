@@ -42,6 +42,26 @@ class RangeEqualsInstantsTest {
     }
   }
 
+  /** Random queries seldom add a total to deltas, whose change needs the step before. */
+  @SeededTest(2)
+  void sumsWithDeltasInSubqueries(long seed) {
+    MemorySource source = RandomData.source(2 * seed + 1);
+    for (String function : new String[] {"rate", "irate", "idelta", "changes"}) {
+      for (String operand :
+          new String[] {
+            "c_total - ignoring (a) group_left sum without (a) (c_total)",
+            "nh + on () group_left sum(nh)",
+            "sum(c_total + g) - (sum(g{a='3'}) or vector(1))",
+            "avg by (b) (g + 1)"
+          }) {
+        String query = function + "((" + operand + ")[100s:45s])";
+        Value all = engine.range(engine.parse(query), 300_000, 2_827_000, 133_000, source).value();
+        assertThat(((Value.Matrix) all).series()).as(query).isNotEmpty();
+        check(query, 300_000, 133_000, 20, source);
+      }
+    }
+  }
+
   private void check(String query, long startMs, long stepMs, int steps, MemorySource source) {
     Expr expr = engine.parse(query);
     long endMs = startMs + (steps - 1) * stepMs;

@@ -56,9 +56,12 @@ final class Aggregator {
   /** In a {@link DeltaSubquery}, the sum of a group's deltas is the twin of that of its totals. */
   Labels key(Labels labels) {
     Labels key = grouping.key(labels);
-    return carriesDeltas && Deltas.areIn(labels)
-        ? key.with(Temporality.LABEL, Temporality.DELTA)
-        : key;
+    if (!carriesDeltas || !Deltas.areIn(labels)) {
+      return key;
+    }
+    return Deltas.areChanges(labels)
+        ? Deltas.ofChanges(key)
+        : key.with(Temporality.LABEL, Temporality.DELTA);
   }
 
   void evaluate(SeriesSink sink) {

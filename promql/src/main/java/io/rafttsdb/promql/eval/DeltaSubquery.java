@@ -18,7 +18,9 @@ import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.HistogramTable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -28,8 +30,9 @@ import java.util.function.Predicate;
  *
  * <p>A selector would find one delta at several steps, and another at none. So here it adds up
  * those since the step before. These sums are deltas again, and stay so as long as the operand only
- * scales, adds, renames or chooses them. Between two deltas a union would take its other side, and
- * so count both. So a selector on its left gives zeros there, for as long as it finds the series.
+ * scales, adds, averages, renames or chooses them. Between two deltas a union would take its other
+ * side, an operator would find no match, and a mean would have too few terms. So a selector below
+ * those gives zeros there, for as long as it finds the series.
  */
 final class DeltaSubquery {
 
@@ -37,21 +40,35 @@ final class DeltaSubquery {
   private static final Set<String> OF_PRESENCE =
       Set.of("timestamp", "absent", "absent_over_time", "present_over_time", "count_over_time");
 
+  final String function;
+  final long stepMs;
+
   /**
-   * The subquery itself, and the selectors, sums and unions that deltas pass in it. Empty if its
-   * operand does anything else to them.
+   * The subquery itself, and the expressions that deltas pass in it. Empty if its operand does
+   * anything else to them. An operand of {@code +} or {@code -} that does so is left out alone.
    */
   final List<Expr> carriers = new ArrayList<>();
 
-  /** The selectors among them that give zeros between their deltas. */
-  final List<VectorSelector> givingZeros = new ArrayList<>();
+  private final Set<Expr> givingZeros = Collections.newSetFromMap(new IdentityHashMap<>());
+  private boolean makesTotals;
 
-  private DeltaSubquery() {}
+  DeltaSubquery(String function, Subquery subquery, long stepMs) {
+    this.function = function;
+    this.stepMs = stepMs;
+    carriers.add(subquery);
+    if (!passes(subquery.operand(), false)) {
+      carriers.clear();
+    }
+  }
 
-  static DeltaSubquery of(Subquery subquery) {
-    DeltaSubquery search = new DeltaSubquery();
-    search.carriers.add(subquery);
-    return search.passes(subquery.operand(), false) ? search : new DeltaSubquery();
+  /** Whether a selector among the carriers gives zeros between its deltas. */
+  boolean givesZeros(VectorSelector selector) {
+    return givingZeros.contains(selector);
+  }
+
+  /** Whether it may have other series than deltas even if its selectors find only those. */
+  boolean makesTotals() {
+    return makesTotals;
   }
 
   /** The selectors whose values reach the subquery without passing a function of a total. */
@@ -88,60 +105,93 @@ final class DeltaSubquery {
     return found;
   }
 
-  /** {@code hidesOthers} tells whether the expression is on the left of a union with series. */
-  private boolean passes(Expr expr, boolean hidesOthers) {
+  private boolean passes(Expr expr, boolean needsZeros) {
+    carriers.add(expr);
     return switch (expr) {
       case VectorSelector selector -> {
-        carriers.add(selector);
-        if (hidesOthers) {
+        if (needsZeros) {
           givingZeros.add(selector);
         }
         yield selector.modifiers().at() == null && selector.modifiers().ends() == RangeEnds.PLAIN;
       }
-      case Paren paren -> passes(paren.inner(), hidesOthers);
-      case Unary unary -> passes(unary.operand(), hidesOthers);
-      case Binary binary -> passesChain(binary, hidesOthers);
-      case Aggregation sum when sum.op() == AggregateOp.SUM ->
-          carriers.add(sum) && passes(sum.operand(), hidesOthers);
+      case Paren paren -> passes(paren.inner(), needsZeros);
+      case Unary unary -> passes(unary.operand(), needsZeros);
+      case Binary binary -> passesChain(binary, needsZeros);
+      case Aggregation sum when sum.op() == AggregateOp.SUM -> passes(sum.operand(), needsZeros);
+      case Aggregation mean when mean.op() == AggregateOp.AVG -> passes(mean.operand(), true);
       case Call call ->
           switch (call.function()) {
-            case "label_replace", "label_join" -> passes(call.arguments().getFirst(), hidesOthers);
+            case "label_replace", "label_join", "histogram_count", "histogram_sum" ->
+                passes(call.arguments().getFirst(), needsZeros);
             case "last_over_time" ->
                 RangeCall.range(call) instanceof MatrixSelector matrix
-                    && passes(matrix.selector(), hidesOthers);
-            case "vector" -> true;
+                    && passes(matrix.selector(), needsZeros);
+            case "vector" -> {
+              makesTotals = true;
+              yield true;
+            }
             default -> false;
           };
       default -> false;
     };
   }
 
-  private boolean passesChain(Binary first, boolean hidesOthers) {
+  private boolean passesChain(Binary first, boolean needsZeros) {
     Expr rest = first;
-    boolean hides = hidesOthers;
-    while (rest instanceof Binary binary) { // a chain may be too long for recursion
-      BinaryOp op = binary.op();
-      if (op == BinaryOp.OR) {
-        carriers.add(binary);
-        if (!Expr.selectors(binary.right()).isEmpty()) {
-          if (!passes(binary.right(), hides)) {
-            return false;
-          }
-          hides = true;
-        }
-      } else if (!op.isSet()) {
-        if (op != BinaryOp.MULTIPLY && op != BinaryOp.DIVIDE) {
-          return false;
-        }
-        if (!Types.isScalar(binary.right())) {
-          return op == BinaryOp.MULTIPLY
-              && Types.isScalar(binary.left())
-              && passes(binary.right(), hides);
-        }
-      }
+    boolean zeros = needsZeros;
+    int leftOfSum = -1; // where the carriers on the left of the innermost sum begin
+    boolean passes = true;
+    while (passes && rest instanceof Binary binary) { // a chain may be too long for recursion
+      carriers.add(binary);
       rest = binary.left();
+      if (binary.op() == BinaryOp.OR) {
+        boolean hasSeries = !Expr.selectors(binary.right()).isEmpty();
+        passes = !hasSeries || passes(binary.right(), zeros);
+        makesTotals |= !hasSeries;
+        zeros |= hasSeries;
+      } else if (Types.isScalar(binary.right())) {
+        passes = binary.op() == BinaryOp.DIVIDE || scalesOrShifts(binary, binary.right());
+      } else if (Types.isScalar(binary.left())) {
+        passes = scalesOrShifts(binary, binary.left());
+        rest = binary.right();
+      } else if (isSum(binary)) {
+        int right = carriers.size();
+        if (!passes(binary.right(), true)) {
+          takeForTotals(right);
+        }
+        leftOfSum = carriers.size();
+        zeros = true;
+      } else {
+        passes = binary.op().isSet();
+      }
     }
-    return passes(rest, hides);
+    passes = passes && passes(rest, zeros);
+    if (!passes && leftOfSum >= 0) {
+      takeForTotals(leftOfSum);
+    }
+    return passes || leftOfSum >= 0;
+  }
+
+  /** Gives up the carriers from a place on, which are those of one operand of a sum. */
+  private void takeForTotals(int place) {
+    carriers.subList(place, carriers.size()).clear();
+    makesTotals = true;
+  }
+
+  static boolean isSum(Binary binary) {
+    return binary.op() == BinaryOp.ADD || binary.op() == BinaryOp.SUBTRACT;
+  }
+
+  private static boolean scalesOrShifts(Binary binary, Expr scalar) {
+    return binary.op() == BinaryOp.MULTIPLY || (isSum(binary) && isConstant(scalar));
+  }
+
+  private static boolean isConstant(Expr scalar) {
+    boolean all = !(scalar instanceof Call call) || call.function().equals("pi");
+    for (Expr child : scalar.children()) { // a stream would need several stack frames a level
+      all = all && isConstant(child);
+    }
+    return all;
   }
 
   /** The sums, and 0 at the other steps at which the series is found. Uses up both columns. */

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Drops the label of deltas with the metric's name.
@@ -29,13 +30,28 @@ record Deltas(Evaluator evaluator, Expr expr, Grid grid) {
   private static final String MARK = Temporality.LABEL + "\0";
   private static final Labels MARKED = Labels.of(MARK, "1");
 
+  /** Beside the mark, it tells the changes of a {@link DeltaSum}, which never leave a subquery. */
+  private static final String CHANGES = MARK + "changes";
+
   /** They depend only on how a total changes, which its deltas tell. */
   private static final Set<String> OF_TOTALS =
       Set.of("rate", "increase", "irate", "resets", "delta", "idelta", "changes", "deriv");
 
   /** For a series that loses its name. */
   static Labels marked(Labels labels) {
-    return Temporality.isDelta(labels) ? labels.without(Temporality.LABEL).with(MARK, "1") : labels;
+    return Temporality.isDelta(labels) ? ofDeltas(labels.without(Temporality.LABEL)) : labels;
+  }
+
+  static Labels ofDeltas(Labels plain) {
+    return plain.with(MARK, "1");
+  }
+
+  static Labels ofChanges(Labels plain) {
+    return ofDeltas(plain).with(CHANGES, "1");
+  }
+
+  static boolean areChanges(Labels labels) {
+    return labels.has(CHANGES);
   }
 
   static boolean isMarked(Labels labels) {
@@ -51,9 +67,9 @@ record Deltas(Evaluator evaluator, Expr expr, Grid grid) {
     return OF_TOTALS.contains(function);
   }
 
-  /** Without the label and the mark. */
+  /** Without the label and the marks. */
   static Labels plain(Labels labels) {
-    return Temporality.without(isMarked(labels) ? labels.without(MARK) : labels);
+    return Temporality.without(isMarked(labels) ? labels.without(MARK).without(CHANGES) : labels);
   }
 
   /** Whether a function adds up the deltas in its range. */
@@ -61,22 +77,44 @@ record Deltas(Evaluator evaluator, Expr expr, Grid grid) {
     return function.equals("rate") || function.equals("increase");
   }
 
-  /** Whether a function goes by the newest delta in its range. */
-  static boolean areLastTakenBy(String function) {
-    return function.equals("irate") || function.equals("idelta");
+  /** Whether a function takes a total that falls to have begun again at 0. */
+  static boolean correctsResets(String function) {
+    return areAddedBy(function) || function.equals("irate");
   }
 
   /** For each series that a selector finds: only there, perhaps in a shard, are deltas known. */
   static void warnIfTakenForTotals(Evaluator evaluator, VectorSelector selector, Labels labels) {
     String function = evaluator.plan.needingTotal(selector);
     if (function != null && Temporality.isDelta(labels)) {
-      evaluator.annotations.warning(
-          function
-              + " needs a total, but this subquery makes none of deltas; apply "
-              + function
-              + " to the selector instead",
-          selector.span());
+      warn(evaluator, function, selector);
     }
+  }
+
+  private static void warn(Evaluator evaluator, String function, Expr place) {
+    evaluator.annotations.warning(
+        function
+            + " needs a total, but this subquery makes none of deltas; apply "
+            + function
+            + " to the selector instead",
+        place.span());
+  }
+
+  /**
+   * Emits the means that a producer makes in a {@link DeltaSubquery}. A group has one for each kind
+   * of its series, and their sum is not its mean.
+   */
+  void warnOfMixedMeans(SeriesSink sink, Consumer<SeriesSink> producer) {
+    Kept kept = new Kept(evaluator.budget);
+    Map<Labels, StepSet> present = new HashMap<>();
+    producer.accept((labels, column) -> {
+      kept.add(Kept.ENTRY_BYTES + Kept.of(labels));
+      StepSet steps = present.computeIfAbsent(plain(labels), _ -> new StepSet(kept));
+      if (steps.addAll(column) < column.count()) {
+        warn(evaluator, evaluator.plan.deltaSubquery(expr).function, expr);
+      }
+      sink.accept(labels, column);
+    });
+    kept.dropAll();
   }
 
   /** The expression's series without marks, all {@link Series#hold held}. */

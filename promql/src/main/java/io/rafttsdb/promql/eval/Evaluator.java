@@ -1,5 +1,6 @@
 package io.rafttsdb.promql.eval;
 
+import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.BinaryOp;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Aggregation;
@@ -249,15 +250,23 @@ public final class Evaluator {
       case Call call when Functions.of(call.function()) instanceof OverRange function ->
           RangeCall.evaluate(this, call, function, grid, sink);
       case Call call -> new Calls(this, call, grid).vector(sink);
-      case Aggregation aggregation when pushed.has(aggregation) ->
-          pushed.merge(this, aggregation, grid, sink);
-      case Aggregation aggregation -> new Aggregator(this, aggregation, grid).evaluate(sink);
+      case Aggregation mean when mean.op() == AggregateOp.AVG && plan.carriesDeltas(mean) ->
+          new Deltas(this, mean, grid).warnOfMixedMeans(sink, to -> aggregate(mean, grid, to));
+      case Aggregation aggregation -> aggregate(aggregation, grid, sink);
       case Binary binary -> binary(binary, grid, sink);
       case Unary unary when unary.minus() -> changed(unary.operand(), grid, this::negate, sink);
       case Unary unary -> vector(unary.operand(), grid, sink);
       case Paren paren -> vector(paren.inner(), grid, sink);
       case NumberLiteral _, StringLiteral _, MatrixSelector _, Subquery _ ->
           throw new IllegalStateException("expected an instant vector expression, got " + expr);
+    }
+  }
+
+  private void aggregate(Aggregation aggregation, Grid grid, SeriesSink sink) {
+    if (pushed.has(aggregation)) {
+      pushed.merge(this, aggregation, grid, sink);
+    } else {
+      new Aggregator(this, aggregation, grid).evaluate(sink);
     }
   }
 
@@ -400,13 +409,16 @@ public final class Evaluator {
     budget.hold(scalar.length);
     BinaryOp op = binary.op();
     Operators operators = new Operators(binary, this);
+    // A constant shifts a total, and leaves its deltas as they are.
+    boolean shifts = plan.carriesDeltas(binary) && DeltaSubquery.isSum(binary);
     Consumer<SeriesSink> producer =
         target ->
             vector(
                 operand,
                 grid,
                 (labels, column) -> {
-                  operators.withScalar(column, scalar, scalarLeft);
+                  boolean isZero = shifts && Deltas.areIn(labels);
+                  operators.withScalar(column, step -> isZero ? 0 : scalar[step], scalarLeft);
                   target.accept(labels, column);
                 });
     if ((op.isComparison() && !binary.returnBool()) || op.isTrim()) {

@@ -85,7 +85,7 @@ public final class MetricNames {
   void annotateNonCounter(Labels labels, Annotations annotations, Span span) {
     String name = labels.metricName();
     String type = labels.get(TYPE);
-    if (name.isEmpty() || Temporality.isDelta(labels)) {
+    if (name.isEmpty() || Deltas.areIn(labels)) {
       return;
     }
     if (!withType

@@ -13,6 +13,7 @@ import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import java.util.function.DoubleBinaryOperator;
+import java.util.function.IntToDoubleFunction;
 
 /** Applies a binary operator to columns, whose values are floats or cells of native histograms. */
 final class Operators {
@@ -68,14 +69,14 @@ final class Operators {
   }
 
   /** Changes the column in place. A filter keeps the vector's value, whichever side it is on. */
-  void withScalar(Column column, double[] scalar, boolean scalarLeft) {
+  void withScalar(Column column, IntToDoubleFunction scalar, boolean scalarLeft) {
     boolean filter = binary.op().isComparison() && !binary.returnBool();
     for (int i = 0; i < column.size(); i++) {
       double value = column.value(i);
       if (Column.isAbsent(value)) {
         continue;
       }
-      double other = scalar[column.step(i)];
+      double other = scalar.applyAsDouble(column.step(i));
       if (HistogramTable.isHistogram(value)) {
         Histogram histogram = table.take(value);
         column.set(i, scalarLeft ? floatFirst(other, histogram) : floatSecond(histogram, other));

@@ -64,10 +64,8 @@ public final class Plan {
   private final IdentityHashMap<Call, VectorSelector> infoSelectors = new IdentityHashMap<>();
   private final Set<Expr> invariant = Collections.newSetFromMap(new IdentityHashMap<>());
 
-  /** The {@link DeltaSubquery#carriers}, each with the step of its subquery. */
-  private final IdentityHashMap<Expr, Long> deltaStepsMs = new IdentityHashMap<>();
-
-  private final Set<Expr> givingZeros = Collections.newSetFromMap(new IdentityHashMap<>());
+  /** By each of their {@link DeltaSubquery#carriers}. */
+  private final IdentityHashMap<Expr, DeltaSubquery> deltaSubqueries = new IdentityHashMap<>();
 
   /**
    * The selectors in a subquery that deltas can't pass as they are, with the function that needs a
@@ -125,17 +123,22 @@ public final class Plan {
   }
 
   boolean carriesDeltas(Expr expr) {
-    return deltaStepsMs.containsKey(expr);
+    return deltaSubqueries.containsKey(expr);
+  }
+
+  /** For an expression that {@link #carriesDeltas}. */
+  DeltaSubquery deltaSubquery(Expr carrier) {
+    return requireNonNull(deltaSubqueries.get(carrier), "the expression carries no deltas");
   }
 
   /** Over what time a selector adds up deltas at each step; 0 if it does not. */
   long deltaStepMs(VectorSelector selector) {
-    return deltaStepsMs.getOrDefault(selector, 0L);
+    return carriesDeltas(selector) ? deltaSubquery(selector).stepMs : 0;
   }
 
-  /** Whether the selector is among {@link DeltaSubquery#givingZeros}. */
+  /** Whether the selector gives zeros between its deltas. */
   boolean givesZeros(VectorSelector selector) {
-    return givingZeros.contains(selector);
+    return carriesDeltas(selector) && deltaSubquery(selector).givesZeros(selector);
   }
 
   /** The function that would take the selector's deltas for totals, if there is one. */
@@ -171,15 +174,11 @@ public final class Plan {
             if (Deltas.areTotaledBy(call.function())
                 && RangeCall.range(call) instanceof Subquery subquery) {
               long innerMs = steps(subquery, grid).stepMs();
-              DeltaSubquery deltas = DeltaSubquery.of(subquery);
-              deltas.carriers.forEach(each -> deltaStepsMs.put(each, innerMs));
-              givingZeros.addAll(deltas.givingZeros);
-              if (!carriesDeltas(subquery)) {
-                DeltaSubquery.untotaled(subquery)
-                    .forEach(each -> needingTotals.put(each, call.function()));
-              } else if (Deltas.areLastTakenBy(call.function())) { // it can't tell the zeros apart
-                deltas.givingZeros.forEach(each -> needingTotals.put(each, call.function()));
-              }
+              DeltaSubquery deltas = new DeltaSubquery(call.function(), subquery, innerMs);
+              deltas.carriers.forEach(each -> deltaSubqueries.put(each, deltas));
+              DeltaSubquery.untotaled(subquery).stream()
+                  .filter(each -> !carriesDeltas(each))
+                  .forEach(each -> needingTotals.put(each, call.function()));
             }
             yield visitChildren(call, grid) && !usesTime(call);
           }

@@ -34,11 +34,9 @@ import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SeriesView;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -372,12 +370,16 @@ final class RangeCall {
   }
 
   private Column timeLeft(Series series, Grid inner) {
-    Column copy = merged(inner, List.of(series));
     Method method = Deltas.areIn(series.labels) ? Method.TIME_LEFT : Method.TIME_LEFT_OF_REPEATED;
-    SampleCursor cursor = new ColumnCursor(inner, copy, evaluator.histograms);
-    Column leftMs = requireNonNull(own.make(method, rangeMs, cursor)).column();
-    evaluator.dropHistograms(copy);
-    return leftMs;
+    return over(method, rangeMs, inner, merged(inner, List.of(series)));
+  }
+
+  /** Uses up the operand's column. */
+  private Column over(Method method, long lengthMs, Grid inner, Column operand) {
+    SampleCursor cursor = new ColumnCursor(inner, operand, evaluator.histograms);
+    Column column = requireNonNull(own.make(method, lengthMs, cursor)).column();
+    evaluator.dropHistograms(operand);
+    return column;
   }
 
   private Column timeLeft(SeriesView view) {
@@ -489,15 +491,30 @@ final class RangeCall {
   private void emitWaiting(
       List<Series> waiting, Grid inner, Predicate<Labels> mayBeTwin, SeriesSink sink) {
     Kept kept = new Kept(evaluator.budget);
-    Twins<Series> twins = new Twins<>(waiting, each -> each.labels, evaluator.names::without, kept);
+    kept.add((long) Kept.ENTRY_BYTES * waiting.size());
+    List<Series> series = new ArrayList<>();
+    Map<Labels, Series> changes = new HashMap<>();
     for (Series each : waiting) {
+      if (Deltas.areChanges(each.labels)) {
+        kept.add(Kept.of(each.labels));
+        changes.put(Deltas.plain(each.labels), each);
+      } else {
+        series.add(each);
+      }
+    }
+    Twins<Series> twins = new Twins<>(series, each -> each.labels, evaluator.names::without, kept);
+    for (Series each : series) {
       Column column = each.column;
       if (mayBeTwin.test(each.labels)) {
         List<Series> others = twins.of(each.labels);
-        Column operand = others.isEmpty() ? column : merged(inner, List.of(each));
-        column = ofOperand(each.labels, inner, operand);
+        Series changed = Deltas.areIn(each.labels) ? changes.get(Deltas.plain(each.labels)) : null;
+        boolean isAlone = others.isEmpty() && changed == null;
+        column = ofOperand(each.labels, inner, isAlone ? column : merged(inner, List.of(each)));
         for (Series twin : others) {
           column = joined(each, column, twin, inner);
+        }
+        if (changed != null) {
+          includeChanges(column, each, changed, others, inner);
         }
       }
       emit(each.labels, column, sink);
@@ -511,10 +528,42 @@ final class RangeCall {
     kept.dropAll();
   }
 
+  /**
+   * Computes the results of a {@link DeltaSum} again for the ranges in which a total has changed.
+   * As for a counter, the first step of such a range only tells where it begins.
+   */
+  private void includeChanges(
+      Column results, Series deltas, Series changes, List<Series> totals, Grid inner) {
+    long laterMs = rangeMs - inner.stepMs();
+    if (laterMs <= 0) {
+      return;
+    }
+    evaluator.budget.keep(TWIN_STEP_BYTES * (grid.count() + inner.count()));
+    Column changed = over(Method.TIME_LEFT, laterMs, inner, merged(inner, List.of(changes)));
+    List<Series> parts = new ArrayList<>(List.of(deltas, changes));
+    parts.addAll(totals);
+    DeltaSum sum = new DeltaSum(evaluator, evaluator.plan.deltaSubquery(range), inner);
+    Column growth = sum.growth(parts);
+    sum.release();
+    // These two take only the time of their first delta anyway.
+    long lengthMs = function.equals("irate") || function.equals("deriv") ? rangeMs : laterMs;
+    Column whole = values(deltas.labels, over(ofDeltas, lengthMs, inner, growth), lengthMs);
+    for (int i = 0; i < whole.size(); i++) {
+      int step = whole.step(i);
+      if (!Column.isAbsent(changed.at(step)) && !Column.isAbsent(results.at(step))) {
+        evaluator.drop(results, results.cellFrom(step));
+        results.set(results.cellFrom(step), whole.value(i));
+        whole.set(i, Column.absent());
+      }
+    }
+    evaluator.dropHistograms(whole);
+    evaluator.budget.drop(TWIN_STEP_BYTES * (grid.count() + inner.count()));
+  }
+
   /** Whether the subquery's operand may have both deltas and other series. */
   private boolean mayHaveBothKinds(Subquery subquery) {
     boolean hasDeltas = false;
-    boolean hasOthers = totalsDeltas && hasConstants(subquery);
+    boolean hasOthers = totalsDeltas && evaluator.plan.deltaSubquery(subquery).makesTotals();
     for (VectorSelector selector : DeltaSubquery.origins(subquery, _ -> false)) {
       if (totalsDeltas && evaluator.pushed.aggregates(selector)) {
         return true;
@@ -527,18 +576,6 @@ final class RangeCall {
       }
     }
     return hasDeltas && hasOthers;
-  }
-
-  private static boolean hasConstants(Expr expr) {
-    Deque<Expr> open = new ArrayDeque<>(List.of(expr));
-    while (!open.isEmpty()) {
-      Expr each = open.pop();
-      if (each instanceof Call call && call.function().equals("vector")) {
-        return true;
-      }
-      open.addAll(each.children());
-    }
-    return false;
   }
 
   /** The results for one of two twins in a subquery, given its {@code column} of results alone. */
@@ -626,6 +663,11 @@ final class RangeCall {
 
   /** Turns the sums of deltas into rates, or into increases over exactly the range. */
   private Column values(Labels labels, Column made) {
+    return values(labels, made, rangeMs);
+  }
+
+  /** Likewise for sums over only the last {@code lengthMs} of each range. */
+  private Column values(Labels labels, Column made, long lengthMs) {
     if (!totalsDeltas
         || !(Deltas.areAddedBy(function) || function.equals("delta"))
         || !Deltas.areIn(labels)) {
@@ -637,7 +679,7 @@ final class RangeCall {
     for (int i = 0; i < made.size(); i++) {
       // A subquery's sums cover whole steps, which may be more or less than its range.
       long endMs = times.timeMs(made.step(i));
-      long steps = Math.floorDiv(endMs, innerMs) - Math.floorDiv(endMs - rangeMs, innerMs);
+      long steps = Math.floorDiv(endMs, innerMs) - Math.floorDiv(endMs - lengthMs, innerMs);
       double divisor = steps * innerMs / unitMs;
       if (divisor == 1 || !made.has(i)) {
         continue;

@@ -113,7 +113,7 @@ final class SetOperation {
           (labels, column) -> {
             if (!column.isEmpty()) {
               note(labels, column);
-              merge.accept(labels, column);
+              merge.accept(inUnion(labels), column);
             }
           });
     }
@@ -122,7 +122,7 @@ final class SetOperation {
         grid,
         (labels, column) -> {
           dropPresent(labels, column);
-          merge.accept(labels, column);
+          merge.accept(inUnion(labels), column);
         });
     present.clear();
     kept.dropAll();
@@ -131,6 +131,11 @@ final class SetOperation {
     } else {
       new Deltas(evaluator, binary, grid).flush(merge, sink);
     }
+  }
+
+  /** Deltas that still have their label must merge with those that have the mark instead. */
+  private Labels inUnion(Labels labels) {
+    return evaluator.plan.carriesDeltas(binary) ? Deltas.marked(labels) : labels;
   }
 
   private void dropPresent(Labels labels, Column column) {

@@ -118,7 +118,7 @@ final class Twins<T> {
     }
   }
 
-  private static boolean canAdd(HistogramTable table, double one, double other) {
+  static boolean canAdd(HistogramTable table, double one, double other) {
     if (HistogramTable.isHistogram(one) && HistogramTable.isHistogram(other)) {
       return table.get(one).fit(table.get(other)) != Fit.CUSTOM_AND_EXPONENTIAL;
     }

@@ -1,6 +1,7 @@
 package io.rafttsdb.promql.eval;
 
 import io.rafttsdb.promql.ast.BinaryOp;
+import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Binary;
 import io.rafttsdb.promql.ast.Expr.VectorMatching;
 import io.rafttsdb.promql.ast.Expr.VectorMatching.Cardinality;
@@ -40,6 +41,7 @@ final class VectorMatch {
   private final Grouping grouping;
   private final Set<String> matchingLabels;
   private final Operators operators;
+  private final @Nullable DeltaSum deltaSum; // if deltas pass the operator
   private final boolean manyOnTheRight;
   private final Kept kept; // the groups
   private final Kept ofGroup; // what checking or matching one group takes
@@ -56,6 +58,10 @@ final class VectorMatch {
     this.grouping = Grouping.of(matching, evaluator.names);
     this.matchingLabels = Grouping.setOf(matching.labels());
     this.operators = new Operators(binary, evaluator);
+    this.deltaSum =
+        evaluator.plan.carriesDeltas(binary)
+            ? new DeltaSum(evaluator, evaluator.plan.deltaSubquery(binary), grid)
+            : null;
     this.kept = new Kept(evaluator.budget);
     this.ofGroup = new Kept(evaluator.budget);
     this.manyOnTheRight = matching.cardinality() == Cardinality.ONE_TO_MANY;
@@ -72,10 +78,8 @@ final class VectorMatch {
   }
 
   void evaluate(SeriesSink sink) {
-    List<Series> many =
-        new Deltas(evaluator, manyOnTheRight ? binary.right() : binary.left(), grid).collect();
-    List<Series> one =
-        new Deltas(evaluator, manyOnTheRight ? binary.left() : binary.right(), grid).collect();
+    List<Series> many = collect(manyOnTheRight ? binary.right() : binary.left());
+    List<Series> one = collect(manyOnTheRight ? binary.left() : binary.right());
     SequencedMap<Labels, Group> groups = new LinkedHashMap<>();
     for (Series series : many) {
       group(groups, series).manys.add(series);
@@ -101,7 +105,16 @@ final class VectorMatch {
     if (problem != null) {
       throw new EvaluationError(problem);
     }
+    if (deltaSum != null) {
+      deltaSum.release();
+    }
     merge.flush(sink);
+  }
+
+  private List<Series> collect(Expr operand) {
+    return deltaSum == null
+        ? new Deltas(evaluator, operand, grid).collect()
+        : deltaSum.collect(operand);
   }
 
   private void drop(List<Series> side) {
@@ -223,16 +236,22 @@ final class VectorMatch {
               ? group.ones
               : partners(many.column, group.ones, firsts);
       for (Series one : ones) {
-        Column column =
-            manyOnTheRight
-                ? operators.apply(one.column, many.column)
-                : operators.apply(many.column, one.column);
+        Series left = manyOnTheRight ? one : many;
+        Series right = manyOnTheRight ? many : one;
+        Column column = operators.apply(left.column, right.column);
         evaluator.budget.work(column.size() + 1L);
         if (matched != null) {
           checkOneToOne(matched, column, many.column, one.column);
         }
-        if (!column.isEmpty()) {
-          addResult(new Series(resultLabels(many.labels, one.labels), column), results, merge);
+        if (column.isEmpty()) {
+          continue;
+        }
+        Labels labels = resultLabels(many.labels, one.labels);
+        if (deltaSum == null) {
+          addResult(new Series(labels, column), results, merge);
+        } else {
+          deltaSum.split(
+              labels, column, left, binary.op(), right, part -> addResult(part, results, merge));
         }
       }
     }
