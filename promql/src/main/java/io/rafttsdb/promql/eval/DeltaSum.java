@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Adds or subtracts series in a {@link DeltaSubquery}.
@@ -50,9 +51,9 @@ final class DeltaSum {
   private final Grid grid;
   private final boolean correctsResets;
   private final Kept kept;
-  private final StepSet withDeltas; // the steps at which any series of an operand has one
   private final Map<Series, Parts> parts = new IdentityHashMap<>(); // of the series with deltas
   private final List<Series> replaced = new ArrayList<>(); // held for their parts
+  private @Nullable StepSet withDeltas; // the steps at which the current match group has any
 
   DeltaSum(Evaluator evaluator, DeltaSubquery subquery, Grid grid) {
     this.evaluator = evaluator;
@@ -60,7 +61,6 @@ final class DeltaSum {
     this.grid = grid;
     this.correctsResets = Deltas.correctsResets(subquery.function);
     this.kept = new Kept(evaluator.budget);
-    this.withDeltas = new StepSet(kept);
   }
 
   /** The operand's held series. Twins become one, so that they match as a counter would. */
@@ -106,8 +106,26 @@ final class DeltaSum {
       both.free();
     }
     parts.put(one, found);
-    int _ = withDeltas.addAll(found.deltas);
     return one;
+  }
+
+  /** Comes before the pairs of a match group are {@link #split}. */
+  void begin(List<Series> manys, List<Series> ones, Kept ofGroup) {
+    withDeltas = null;
+    for (List<Series> side : List.of(manys, ones)) {
+      for (Series each : side) {
+        Parts found = parts.get(each);
+        if (found != null) {
+          withDeltas = withDeltas == null ? new StepSet(ofGroup) : withDeltas;
+          int _ = withDeltas.addAll(found.deltas);
+        }
+      }
+    }
+  }
+
+  /** For series that are no longer charged. */
+  void forget(List<Series> side) {
+    side.forEach(parts::remove);
   }
 
   /**
@@ -117,7 +135,8 @@ final class DeltaSum {
   void split(
       Labels labels, Column result, Series left, BinaryOp op, Series right, Consumer<Series> sink) {
     Labels plain = Deltas.plain(labels);
-    if (!parts.isEmpty()) {
+    StepSet deltaSteps = withDeltas;
+    if (deltaSteps != null) {
       Parts first = partsOf(left);
       Parts second = partsOf(right);
       double sign = op == BinaryOp.SUBTRACT ? -1 : 1;
@@ -129,7 +148,7 @@ final class DeltaSum {
         boolean isDelta = first.hasDelta(step) || second.hasDelta(step);
         // Totals that follow deltas can't tell how much they have grown at their first step.
         boolean follows =
-            step > 0 && withDeltas.contains(step - 1) && Column.isAbsent(result.at(step - 1));
+            step > 0 && deltaSteps.contains(step - 1) && Column.isAbsent(result.at(step - 1));
         if (result.has(i) && (isDelta || follows)) {
           double change = plusChanges(Column.absent(), first, step, 1);
           changes.set(i, plusChanges(change, second, step, sign));
@@ -159,7 +178,6 @@ final class DeltaSum {
   void release() {
     replaced.forEach(each -> evaluator.dropHistograms(each.column));
     Series.drop(evaluator.budget, replaced);
-    parts.clear();
     kept.dropAll();
   }
 

@@ -118,6 +118,9 @@ final class VectorMatch {
   }
 
   private void drop(List<Series> side) {
+    if (deltaSum != null) {
+      deltaSum.forget(side);
+    }
     side.forEach(series -> evaluator.dropHistograms(series.column));
     Series.drop(evaluator.budget, side);
   }
@@ -224,6 +227,9 @@ final class VectorMatch {
   private void match(Group group, SeriesMerge merge) {
     int unfilled = group.manys.size();
     fill(group);
+    if (deltaSum != null) {
+      deltaSum.begin(group.manys, group.ones, ofGroup);
+    }
     boolean oneToOne = matching.cardinality() == Cardinality.ONE_TO_ONE;
     StepSet matched = oneToOne && group.manys.size() > 1 ? new StepSet(ofGroup) : null;
     StepTable firsts = group.ones.size() > FEW_ONES && unfilled > 1 ? firsts(group.ones) : null;
