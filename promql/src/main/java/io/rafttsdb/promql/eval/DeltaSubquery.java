@@ -13,6 +13,7 @@ import io.rafttsdb.promql.ast.Expr.Unary;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Modifiers.RangeEnds;
 import io.rafttsdb.promql.eval.Budget.Kept;
+import io.rafttsdb.promql.eval.Grid.Lookback;
 import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.HistogramTable;
@@ -42,6 +43,8 @@ final class DeltaSubquery {
 
   final String function;
   final long stepMs;
+  private final long rangeMs;
+  private final Lookback ends; // of its ranges
 
   /**
    * The subquery itself, and the expressions that deltas pass in it. Empty if its operand does
@@ -52,13 +55,21 @@ final class DeltaSubquery {
   private final Set<Expr> givingZeros = Collections.newSetFromMap(new IdentityHashMap<>());
   private boolean makesTotals;
 
-  DeltaSubquery(String function, Subquery subquery, long stepMs) {
+  DeltaSubquery(String function, Subquery subquery, long stepMs, Lookback ends) {
     this.function = function;
     this.stepMs = stepMs;
+    this.rangeMs = subquery.rangeMs();
+    this.ends = ends;
     carriers.add(subquery);
     if (!passes(subquery.operand(), false)) {
       carriers.clear();
     }
+  }
+
+  /** Whether one of its ranges has both times. */
+  boolean spans(long fromMs, long toMs) {
+    int step = ends.stepFrom(toMs);
+    return step < ends.count() && ends.timeMs(step) - rangeMs < fromMs;
   }
 
   /** Whether a selector among the carriers gives zeros between its deltas. */

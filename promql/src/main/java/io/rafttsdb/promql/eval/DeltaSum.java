@@ -49,16 +49,21 @@ final class DeltaSum {
   private final Evaluator evaluator;
   private final HistogramTable table;
   private final Grid grid;
+  private final Expr expr;
+  private final DeltaSubquery subquery;
   private final boolean correctsResets;
   private final Kept kept;
-  private final Map<Series, Parts> parts = new IdentityHashMap<>(); // of the series with deltas
+  private final IdentityHashMap<Series, Parts> parts =
+      new IdentityHashMap<>(); // of the series with deltas
   private final List<Series> replaced = new ArrayList<>(); // held for their parts
   private @Nullable StepSet withDeltas; // the steps at which the current match group has any
 
-  DeltaSum(Evaluator evaluator, DeltaSubquery subquery, Grid grid) {
+  DeltaSum(Evaluator evaluator, Expr carrier, Grid grid) {
     this.evaluator = evaluator;
     this.table = evaluator.histograms;
     this.grid = grid;
+    this.expr = carrier;
+    this.subquery = evaluator.plan.deltaSubquery(carrier);
     this.correctsResets = Deltas.correctsResets(subquery.function);
     this.kept = new Kept(evaluator.budget);
   }
@@ -121,6 +126,57 @@ final class DeltaSum {
         }
       }
     }
+    StepSet deltaSteps = withDeltas;
+    if (deltaSteps != null
+        && (losesInGap(manys, ones, deltaSteps, ofGroup)
+            || losesInGap(ones, manys, deltaSteps, ofGroup))) {
+      evaluator.annotations.warning(
+          subquery.function
+              + " misses what was counted while one side of this operator had no value; apply "
+              + subquery.function
+              + " to each side instead",
+          expr.span());
+    }
+  }
+
+  /** Whether a series grows between two matches within a range. A total would make up for that. */
+  private boolean losesInGap(
+      List<Series> side, List<Series> others, StepSet deltaSteps, Kept ofGroup) {
+    StepSet matched = new StepSet(ofGroup);
+    for (Series each : others) {
+      int _ = matched.addAll(each.column);
+    }
+    for (Series each : side) {
+      Parts own = partsOf(each);
+      evaluator.budget.work(each.column.size());
+      int last = -1; // the step of the last match
+      boolean grew = false;
+      for (int i = 0; i < each.column.size(); i++) {
+        int step = each.column.step(i);
+        if (!each.column.has(i) || !matched.contains(step)) {
+          grew |= amount(own.deltas.at(step)) != 0 || amount(own.changes.at(step)) != 0;
+          continue;
+        }
+        if (last >= 0
+            && step > last + 1
+            && (grew || amount(own.totals.at(last)) != amount(own.totals.at(step)))
+            && (deltaSteps.contains(last) || deltaSteps.contains(step))
+            && subquery.spans(grid.timeMs(last), grid.timeMs(step))) {
+          return true;
+        }
+        last = step;
+        grew = false;
+      }
+    }
+    return false;
+  }
+
+  /** A float, the count of a histogram, or 0 if the cell is absent. */
+  private double amount(double cell) {
+    if (HistogramTable.isHistogram(cell)) {
+      return table.get(cell).count();
+    }
+    return Column.isAbsent(cell) ? 0 : cell;
   }
 
   /** For series that are no longer charged. */

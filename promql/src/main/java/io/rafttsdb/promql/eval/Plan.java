@@ -86,7 +86,7 @@ public final class Plan {
     visit(expr, query);
   }
 
-  /** The reference times of a selector or subquery; the grid must not be empty. */
+  /** The reference times of a selector or subquery; none if the grid is empty. */
   Lookback lookback(Modifiers modifiers, Grid grid) {
     long firstMs =
         switch (modifiers.at()) {
@@ -174,7 +174,8 @@ public final class Plan {
             if (Deltas.areTotaledBy(call.function())
                 && RangeCall.range(call) instanceof Subquery subquery) {
               long innerMs = steps(subquery, grid).stepMs();
-              DeltaSubquery deltas = new DeltaSubquery(call.function(), subquery, innerMs);
+              Lookback ends = lookback(subquery.modifiers(), grid);
+              DeltaSubquery deltas = new DeltaSubquery(call.function(), subquery, innerMs, ends);
               deltas.carriers.forEach(each -> deltaSubqueries.put(each, deltas));
               DeltaSubquery.untotaled(subquery).stream()
                   .filter(each -> !carriesDeltas(each))

@@ -542,7 +542,7 @@ final class RangeCall {
     Column changed = over(Method.TIME_LEFT, laterMs, inner, merged(inner, List.of(changes)));
     List<Series> parts = new ArrayList<>(List.of(deltas, changes));
     parts.addAll(totals);
-    DeltaSum sum = new DeltaSum(evaluator, evaluator.plan.deltaSubquery(range), inner);
+    DeltaSum sum = new DeltaSum(evaluator, range, inner);
     Column growth = sum.growth(parts);
     sum.release();
     // These two take only the time of their first delta anyway.

@@ -59,9 +59,7 @@ final class VectorMatch {
     this.matchingLabels = Grouping.setOf(matching.labels());
     this.operators = new Operators(binary, evaluator);
     this.deltaSum =
-        evaluator.plan.carriesDeltas(binary)
-            ? new DeltaSum(evaluator, evaluator.plan.deltaSubquery(binary), grid)
-            : null;
+        evaluator.plan.carriesDeltas(binary) ? new DeltaSum(evaluator, binary, grid) : null;
     this.kept = new Kept(evaluator.budget);
     this.ofGroup = new Kept(evaluator.budget);
     this.manyOnTheRight = matching.cardinality() == Cardinality.ONE_TO_MANY;
