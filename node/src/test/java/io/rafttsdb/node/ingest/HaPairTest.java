@@ -202,9 +202,14 @@ final class HaPairTest {
   private record Delivery(long comesMs, int replica, long scrapedMs) {}
 
   private static List<Delivery> deliveries(SplittableRandom random, long delayMaxMs) {
+    return deliveries(random, delayMaxMs, random.nextLong(100_000, 400_000));
+  }
+
+  private static List<Delivery> deliveries(
+      SplittableRandom random, long delayMaxMs, long firstAbsenceMs) {
     long shiftMs = random.nextLong(SCRAPE_MS);
     List<long[]> absences = new ArrayList<>();
-    for (long at = random.nextLong(100_000, 400_000); at < LENGTH_MS; ) {
+    for (long at = firstAbsenceMs; at < LENGTH_MS; ) {
       absences.add(new long[] {random.nextInt(2), at, at + 60_000});
       at += 60_000 + 3 * SCRAPE_MS + random.nextLong(60_000, 400_000);
     }
@@ -231,7 +236,10 @@ final class HaPairTest {
   @SeededTest(13)
   void noScrapeIsMissedAndNoneIsDoubledWhoeverDies(long seed) throws Exception {
     begin();
-    for (Delivery each : deliveries(new SplittableRandom(seed), 6_000)) {
+    SplittableRandom random = new SplittableRandom(seed);
+    // For every other seed, a server dies after its first scrape, before the interval is known.
+    long firstAbsenceMs = seed % 2 == 0 ? SCRAPE_MS : random.nextLong(100_000, 400_000);
+    for (Delivery each : deliveries(random, 6_000, firstAbsenceMs)) {
       write(each.replica == 0 ? "a" : "b", T0 + each.scrapedMs, each.scrapedMs / 1000.0);
     }
     Distances distances = distances();
@@ -779,6 +787,107 @@ final class HaPairTest {
       assertThat(times).as(name).startsWith(T0).containsAll(b.timesMs.subList(1, 4));
       assertThat((double) (times.get(1) - T0) / intervalMs).as(name).isBetween(0.85, 2.0);
     }
+  }
+
+  /** Writes 14 scrapes of each server, apart from those that "a" misses after its first. */
+  private void writeNewSeries(
+      String name, boolean sendsMarker, long intervalMs, long lagMs, SplittableRandom random)
+      throws Exception {
+    long offsetMs = random.nextLong(1, intervalMs);
+    int missed = random.nextInt(1, 10);
+    List<Delivery> all = new ArrayList<>();
+    for (int scrape = 0; scrape < 14; scrape++) {
+      long atMs = scrape * intervalMs;
+      if (scrape == 0 || scrape > missed || (scrape == 1 && sendsMarker)) {
+        all.add(new Delivery(atMs, 0, atMs));
+      }
+      all.add(new Delivery(atMs + offsetMs + lagMs, 1, atMs + offsetMs));
+    }
+    all.sort(Comparator.comparingLong(Delivery::comesMs));
+    for (Delivery each : all) {
+      long bits = sendsMarker && each.scrapedMs == intervalMs ? Samples.STALE : 0;
+      write("c", each.replica == 0 ? "a" : "b", name, T0 + each.scrapedMs, bits);
+    }
+  }
+
+  @SeededTest(value = 12, regressions = 40)
+  void aNewSeriesHasTheUsualGapUnlessTheOtherLagsAndNoScrapeTwice(long seed) throws Exception {
+    beginAsANewCluster();
+    SplittableRandom random = new SplittableRandom(seed);
+    for (int series = 0; series < 60; series++) {
+      boolean sendsMarker = random.nextBoolean();
+      long intervalMs = 1000L * List.of(1, 5, 10, 15, 30, 60).get(random.nextInt(6));
+      long lagMs = random.nextBoolean() ? 0 : random.nextLong(15 * intervalMs);
+      String name = "m" + series;
+      writeNewSeries(name, sendsMarker, intervalMs, lagMs, random);
+
+      // These are the limits that docs/ha-pairs.md states. After a marker, 54 s are lost at each
+      // end of a longer gap, and the rest of it may be too short to hold a scrape.
+      long unfilledMs = 108_000 + (sendsMarker ? intervalMs : 0);
+      long gapMaxMs = lagMs == 0 ? 2 * intervalMs : Math.max(unfilledMs, 4 * intervalMs);
+      List<Long> times = storedTimes(name, T0, Long.MAX_VALUE);
+      assertThat(times.getLast()).as(name).isGreaterThanOrEqualTo(T0 + 12 * intervalMs);
+      for (int i = 1; i < times.size(); i++) {
+        assertThat(times.get(i) - times.get(i - 1))
+            .as("marker %s, every %d ms, lag %d ms: %s", sendsMarker, intervalMs, lagMs, times)
+            .isBetween(intervalMs * 85 / 100, gapMaxMs);
+      }
+    }
+  }
+
+  /** Writes samples such as "b4.5", of "b" at 4.5 s, or "a15!" for a marker, in this order. */
+  private List<Double> storedSecondsAfter(String arrivals) throws Exception {
+    for (String each : arrivals.split(" ", -1)) {
+      long atMs = Math.round(1000 * Double.parseDouble(each.substring(1).replace("!", "")));
+      write("c", each.substring(0, 1), "m", T0 + atMs, each.endsWith("!") ? Samples.STALE : 0);
+    }
+    return stored("m").stream().map(each -> (each.timestampMs - T0) / 1000.0).toList();
+  }
+
+  /** The other's first scrape, on time or nine seconds late, duplicates the owner's first. */
+  @ParameterizedTest
+  @ValueSource(strings = {"b1", "b10"})
+  void theOtherGoesOnAtOnceIfTheOwnersSecondScrapeFails(String first) throws Exception {
+    beginAsANewCluster();
+    assertThat(storedSecondsAfter("a0 " + first + " a15! b16 b31 b46 b61"))
+        .containsExactly(0.0, 16.0, 31.0, 46.0, 61.0);
+  }
+
+  /** A limit that docs/ha-pairs.md states. */
+  @Test
+  void aPreferredSenderWaitsForTheAssumedIntervalInANewSeries() throws Exception {
+    begin(
+        Map.of(
+            Settings.PREFERENCES.name(),
+            "c&b&" + 2 * T0,
+            Settings.FAILOVER_TIMEOUT.name(),
+            "60000"));
+    assertThat(storedSecondsAfter("a0 b4 a15 b19 a30 b34 a45 b49 a60 b64"))
+        .containsExactly(0.0, 64.0);
+  }
+
+  /** A limit that docs/ha-pairs.md states: only a takeover recalls the sample at 64 s. */
+  @Test
+  void anOwnerThatReturnsBeforeTheTakeoverCostsOneScrape() throws Exception {
+    beginAsANewCluster();
+    assertThat(storedSecondsAfter("a0 a15 a30 a45 b64 a90 b79 a105"))
+        .containsExactly(0.0, 15.0, 30.0, 45.0, 90.0, 105.0);
+  }
+
+  /**
+   * Both scrape every 15 seconds, and one scrape is late. Each order begins as it would with a
+   * shorter interval and missed scrapes, so filling that supposed gap would store a scrape twice.
+   */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "a0 a15 b18 b19.5 a30 b34.5 a45",
+        "a0 a20.25 a30 b10.5 a45 b25.5",
+        "a0 b4.5 a15 b19.5 b34.5 a43.5 a45 b49.5"
+      })
+  void aLateScrapeInANewSeriesIsNotTakenForItsInterval(String arrivals) throws Exception {
+    beginAsANewCluster();
+    assertThat(storedSecondsAfter(arrivals)).hasSize(4).startsWith(0.0).endsWith(45.0);
   }
 
   @Test

@@ -146,8 +146,9 @@ public record ApplyRules(int version) {
   }
 
   /**
-   * Whether two samples of any HA sender correct the interval that is assumed for a new series.
-   * Before, only the owner's did.
+   * Whether two samples of any HA sender correct the interval that is assumed for a new series,
+   * and so shorten a new owner's wait. Before, only the owner's did, and a new owner waited by the
+   * estimate that held at its takeover.
    */
   public boolean guessesFirstInterval() {
     return version >= ClusterVersions.LATE_SAMPLES;

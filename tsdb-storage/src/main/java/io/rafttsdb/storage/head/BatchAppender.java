@@ -338,7 +338,8 @@ final class BatchAppender {
       }
     }
     if (shortestMs < present.guessedIntervalMs()) {
-      series.setOwnership(present.corrected(shortestMs));
+      long firstMs = batch.timestampMs(batch.sampleStart(row));
+      deduplicator.correctGuess(series, present, shortestMs, firstMs);
       contents.changedWithoutSamples();
     }
   }

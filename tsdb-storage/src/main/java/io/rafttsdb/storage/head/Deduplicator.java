@@ -204,6 +204,22 @@ final class Deduplicator {
     return true;
   }
 
+  /**
+   * Lowers a guessed interval to a distance between a sender's samples, and with it the time that a
+   * new owner still has to wait.
+   *
+   * @param firstMs the first of those samples. It does not end the wait: if it was scraped late,
+   *     the distance is too short to show that it is the same scrape as the newest one stored
+   */
+  void correctGuess(MemSeries series, Ownership present, long distanceMs, long firstMs) {
+    Ownership corrected = present.corrected(distanceMs);
+    if (rules.guessesFirstInterval()) {
+      long nextScrapeMs = newestMs(series) + Deliveries.scrapeMs(corrected.intervalMs());
+      corrected = corrected.startingBy(Math.max(nextScrapeMs, firstMs));
+    }
+    series.setOwnership(corrected);
+  }
+
   /** Whether the series is {@code up}, and says that the last scrape failed. */
   private boolean isDown(MemSeries series) {
     return endsWith(series, DOWN) && isUp(series);

@@ -263,6 +263,12 @@ record Ownership(
     return new Ownership(owner, rounded(distanceMs), isMeasured, doubt, startMs, holes, deliveries);
   }
 
+  /** Lets a new owner begin after this time, unless it may already begin sooner. */
+  Ownership startingBy(long latestMs) {
+    return new Ownership(
+        owner, intervalMs, isMeasured, doubt, Math.min(startMs, latestMs), holes, deliveries);
+  }
+
   /**
    * Returns the ownership after the owner stored a new newest sample. The estimate at most doubles,
    * since one long distance is a missed scrape. It at most halves at first, since one short

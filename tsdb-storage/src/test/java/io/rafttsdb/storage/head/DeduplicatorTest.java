@@ -97,6 +97,28 @@ final class DeduplicatorTest {
     assertThat(scrapes("c", "b", 500, 2, 3, 4)).isEqualTo(filled);
   }
 
+  /** Two late owners in a row make the interval a guess, also in earlier versions. */
+  @ParameterizedTest
+  @CsvSource({"16, 0", "17, 1"})
+  void aNewOwnerWaitsForAGuessedIntervalOnlyUntilItIsCorrected(int version, int stored)
+      throws IOException {
+    begin(version);
+    write("a", "m", T0 - 600_000, 1);
+    write("b", "m", T0 - 400_000, 1);
+    assertThat(write("a", "m", T0, 1)).isEqualTo(1);
+    assertThat(write(new Sender(new HaSender("c", "b"), true), "m", T0 + 4_000, 1)).isZero();
+    replicas.addRestoredCopy(directory);
+    SampleBatch both =
+        new SampleBatch.Builder()
+            .series(Labels.of("__name__", "m"))
+            .sender(new Sender(new HaSender("c", "b"), false))
+            .sample(T0 + 4_000, 0)
+            .sample(T0 + 4_000 + SCRAPE, 0)
+            .build();
+
+    assertThat(replicas.apply(head -> (Applied) head.append(both)).stored()).isEqualTo(stored);
+  }
+
   /** The first sample after a gap doubles the estimate of the interval, until the next one. */
   @ParameterizedTest
   @ValueSource(ints = {OldVersions.HA_FILLED_GAPS, ClusterVersions.KNOWN})
