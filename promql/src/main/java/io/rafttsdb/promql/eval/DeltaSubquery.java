@@ -53,6 +53,8 @@ final class DeltaSubquery {
   final List<Expr> carriers = new ArrayList<>();
 
   private final Set<Expr> givingZeros = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final Set<Expr> ofOneKind = Collections.newSetFromMap(new IdentityHashMap<>());
+  private int sums; // of two vectors, so far
   private boolean makesTotals;
 
   DeltaSubquery(String function, Subquery subquery, long stepMs, Lookback ends) {
@@ -75,6 +77,15 @@ final class DeltaSubquery {
   /** Whether a selector among the carriers gives zeros between its deltas. */
   boolean givesZeros(VectorSelector selector) {
     return givingZeros.contains(selector);
+  }
+
+  /**
+   * Whether an aggregation among the carriers is wrong for a group with both deltas and totals. Two
+   * means don't add up to one. And a total that meets deltas in a {@link DeltaSum} leaves the sum
+   * of the totals, which looks like a reset.
+   */
+  boolean needsOneKind(Aggregation aggregation) {
+    return ofOneKind.contains(aggregation);
   }
 
   /** Whether it may have other series than deltas even if its selectors find only those. */
@@ -128,8 +139,18 @@ final class DeltaSubquery {
       case Paren paren -> passes(paren.inner(), needsZeros);
       case Unary unary -> passes(unary.operand(), needsZeros);
       case Binary binary -> passesChain(binary, needsZeros);
-      case Aggregation sum when sum.op() == AggregateOp.SUM -> passes(sum.operand(), needsZeros);
-      case Aggregation mean when mean.op() == AggregateOp.AVG -> passes(mean.operand(), true);
+      case Aggregation sum when sum.op() == AggregateOp.SUM -> {
+        int before = sums;
+        boolean passes = passes(sum.operand(), needsZeros);
+        if (sums > before) {
+          ofOneKind.add(sum);
+        }
+        yield passes;
+      }
+      case Aggregation mean when mean.op() == AggregateOp.AVG -> {
+        ofOneKind.add(mean);
+        yield passes(mean.operand(), true);
+      }
       case Call call ->
           switch (call.function()) {
             case "label_replace", "label_join", "histogram_count", "histogram_sum" ->
@@ -166,6 +187,7 @@ final class DeltaSubquery {
         passes = scalesOrShifts(binary, binary.left());
         rest = binary.right();
       } else if (isSum(binary)) {
+        sums++;
         int right = carriers.size();
         if (!passes(binary.right(), true)) {
           takeForTotals(right);

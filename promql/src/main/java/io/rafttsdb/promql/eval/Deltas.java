@@ -1,6 +1,8 @@
 package io.rafttsdb.promql.eval;
 
+import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.Expr;
+import io.rafttsdb.promql.ast.Expr.Aggregation;
 import io.rafttsdb.promql.ast.Expr.Call;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.eval.Budget.Kept;
@@ -99,17 +101,16 @@ record Deltas(Evaluator evaluator, Expr expr, Grid grid) {
         place.span());
   }
 
-  /**
-   * Emits the means that a producer makes in a {@link DeltaSubquery}. A group has one for each kind
-   * of its series, and their sum is not its mean.
-   */
-  void warnOfMixedMeans(SeriesSink sink, Consumer<SeriesSink> producer) {
+  /** Emits what a producer makes of an aggregation that {@link DeltaSubquery#needsOneKind}. */
+  void warnOfMixedGroups(SeriesSink sink, Consumer<SeriesSink> producer) {
+    // Changes always come with another kind. They add up, but a mean misses those that are 0.
+    boolean addsChanges = expr instanceof Aggregation each && each.op() == AggregateOp.SUM;
     Kept kept = new Kept(evaluator.budget);
     Map<Labels, StepSet> present = new HashMap<>();
     producer.accept((labels, column) -> {
       kept.add(Kept.ENTRY_BYTES + Kept.of(labels));
       StepSet steps = present.computeIfAbsent(plain(labels), _ -> new StepSet(kept));
-      if (steps.addAll(column) < column.count()) {
+      if (!(addsChanges && areChanges(labels)) && steps.addAll(column) < column.count()) {
         warn(evaluator, evaluator.plan.deltaSubquery(expr).function, expr);
       }
       sink.accept(labels, column);

@@ -1,6 +1,5 @@
 package io.rafttsdb.promql.eval;
 
-import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.BinaryOp;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Aggregation;
@@ -250,8 +249,8 @@ public final class Evaluator {
       case Call call when Functions.of(call.function()) instanceof OverRange function ->
           RangeCall.evaluate(this, call, function, grid, sink);
       case Call call -> new Calls(this, call, grid).vector(sink);
-      case Aggregation mean when mean.op() == AggregateOp.AVG && plan.carriesDeltas(mean) ->
-          new Deltas(this, mean, grid).warnOfMixedMeans(sink, to -> aggregate(mean, grid, to));
+      case Aggregation each when plan.needsOneKind(each) ->
+          new Deltas(this, each, grid).warnOfMixedGroups(sink, to -> aggregate(each, grid, to));
       case Aggregation aggregation -> aggregate(aggregation, grid, sink);
       case Binary binary -> binary(binary, grid, sink);
       case Unary unary when unary.minus() -> changed(unary.operand(), grid, this::negate, sink);

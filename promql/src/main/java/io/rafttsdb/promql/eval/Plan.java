@@ -3,6 +3,7 @@ package io.rafttsdb.promql.eval;
 import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.promql.ast.Expr;
+import io.rafttsdb.promql.ast.Expr.Aggregation;
 import io.rafttsdb.promql.ast.Expr.Call;
 import io.rafttsdb.promql.ast.Expr.MatrixSelector;
 import io.rafttsdb.promql.ast.Expr.Subquery;
@@ -139,6 +140,11 @@ public final class Plan {
   /** Whether the selector gives zeros between its deltas. */
   boolean givesZeros(VectorSelector selector) {
     return carriesDeltas(selector) && deltaSubquery(selector).givesZeros(selector);
+  }
+
+  /** See {@link DeltaSubquery#needsOneKind}. */
+  boolean needsOneKind(Aggregation aggregation) {
+    return carriesDeltas(aggregation) && deltaSubquery(aggregation).needsOneKind(aggregation);
   }
 
   /** The function that would take the selector's deltas for totals, if there is one. */
