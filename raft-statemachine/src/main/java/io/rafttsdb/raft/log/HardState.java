@@ -1,19 +1,23 @@
 package io.rafttsdb.raft.log;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Properties;
+import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
  * Ratis's files beside the log, as org.apache.ratis.server.storage reads them: one with the node's
- * term and vote, and one with the members. Neither has a checksum.
+ * term and vote, and one with the members. We add a checksum to the first (docs/format/vote.md).
  */
 public final class HardState {
 
@@ -23,13 +27,19 @@ public final class HardState {
   /** Equals no member's id, so that the node votes for nobody in that term. */
   private static final String FORGOTTEN_VOTE = "unknown";
 
+  /**
+   * Ratis and release 0.4.0 ignore this key, and write the file without it. It sorts before the
+   * others, so a truncated file does not pass for one of theirs.
+   */
+  private static final String CHECKSUM_KEY = "crc";
+
   private HardState() {}
 
   static boolean isIn(Path directory) {
     return Files.exists(directory.resolve(FILE_NAME));
   }
 
-  /** The node's term; empty if the file is missing, or if Ratis could not read it. */
+  /** The node's term; empty if the file is missing or damaged. */
   public static OptionalLong term(Path directory) throws IOException {
     if (!isIn(directory)) {
       return OptionalLong.empty();
@@ -38,10 +48,19 @@ public final class HardState {
     try (InputStream in = Files.newInputStream(directory.resolve(FILE_NAME))) {
       values.load(in);
       long term = Long.parseLong(values.getProperty("term", ""));
-      return values.containsKey("votedFor") ? OptionalLong.of(term) : OptionalLong.empty();
+      String vote = values.getProperty("votedFor");
+      String stored = values.getProperty(CHECKSUM_KEY);
+      boolean isIntact = vote != null && (stored == null || stored.equals(checksum(term, vote)));
+      return isIntact ? OptionalLong.of(term) : OptionalLong.empty();
     } catch (IllegalArgumentException damaged) {
       return OptionalLong.empty();
     }
+  }
+
+  private static String checksum(long term, String vote) {
+    CRC32C crc = new CRC32C();
+    crc.update((term + " " + vote).getBytes(UTF_8));
+    return HexFormat.of().toHexDigits((int) crc.getValue());
   }
 
   static boolean hasMembers(Path directory) {
@@ -95,6 +114,7 @@ public final class HardState {
     Properties values = new Properties();
     values.setProperty("term", Long.toString(term));
     values.setProperty("votedFor", vote);
+    values.setProperty(CHECKSUM_KEY, checksum(term, vote));
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     values.store(bytes, null);
     DurableFiles.replace(

@@ -182,7 +182,8 @@ public final class LogCheck {
   /** Without the file of term and vote, this node could vote twice in a term. */
   private void checkVotes(boolean hasSegments) throws IOException, DamagedLog {
     boolean started = mark.index() >= 0 || snapshotIndex >= 0 || hasSegments;
-    if (started && HardState.term(directory).isEmpty()) {
+    // A node votes in the first election before it has an entry.
+    if ((started || HardState.isIn(directory)) && HardState.term(directory).isEmpty()) {
       throw damaged(
           directory.resolve(HardState.FILE_NAME),
           0,
