@@ -374,7 +374,11 @@ class LogDamageTest {
       assertThat(shown.damage().getFirst())
           .contains("index " + (lastIndex - 1) + ": the record's checksum");
       assertThat(shown.lost().getFirst().toString())
-          .containsPattern("samples from \\S+Z on: those written after entry " + (lastIndex - 2));
+          .containsPattern(
+              "samples from \\S+Z on: those "
+                  + (role == Role.OTHER ? "written" : "of the entries")
+                  + " after entry "
+                  + (lastIndex - 2));
     }
     assertThat(openSegment(node)).hasBinaryContent(damaged);
     assertThat(files(node)).isEqualTo(before);
@@ -382,7 +386,7 @@ class LogDamageTest {
 
     assertThat(repair(node, role).resolve(name)).hasBinaryContent(damaged);
     assertThat(examine(node).isIntact()).isTrue();
-    assertStarts(node, writes - 2, 0);
+    assertStarts(node, role == Role.OTHER ? writes - 2 : writes - 1, 0);
   }
 
   @ParameterizedTest
@@ -395,17 +399,20 @@ class LogDamageTest {
     for (Path segment : segments.subList(1, segments.size())) {
       assertThat(aside.resolve(segment.getFileName())).exists();
     }
-    assertStarts(node, (int) firstIndex(segments.get(2)) - 1 - FIRST_WRITE, 0);
+    int before = (int) firstIndex(segments.get(2)) - 1 - FIRST_WRITE;
+    assertStarts(node, role == Role.OTHER ? before : writes - 1, 0);
   }
 
   @ParameterizedTest
   @EnumSource
-  void aLogWithAMissingSegmentEndsBeforeIt(Role role) throws Exception {
+  void aLogWithAMissingSegmentEndsBeforeItUnlessTheNodeIsAlone(Role role) throws Exception {
     Path node = node(lastIndex);
     Path missing = segments(node).get(2);
+    int lost = (int) (firstIndex(segments(node).get(3)) - firstIndex(missing));
     Files.delete(missing);
     assertThat(repair(node, role)).hasFileName("cut-from-" + firstIndex(missing));
-    assertStarts(node, (int) firstIndex(missing) - FIRST_WRITE, 0);
+    int before = (int) firstIndex(missing) - FIRST_WRITE;
+    assertStarts(node, role == Role.OTHER ? before : writes - lost, 0);
   }
 
   @ParameterizedTest
@@ -424,6 +431,19 @@ class LogDamageTest {
     assertThatThrownBy(() -> repair(node, Role.OTHER))
         .isInstanceOf(LossNotAccepted.class)
         .hasMessageContainingAll("term and vote", "raft-tsdb recover");
+    assertThat(examine(node).lost()).isEmpty();
+    Path _ = repair(node, Role.ONLY_MEMBER);
+    assertStarts(node, writes, 0);
+  }
+
+  @Test
+  void aTermThatIsDamagedButReadableIsRefusedAndRepairedWithoutLoss() throws Exception {
+    Path node = node(lastIndex);
+    Path file = log(node).resolve("raft-meta");
+    Files.writeString(file, Files.readString(file).replace("term=", "term=9"));
+    assertThatThrownBy(() -> cluster.start(0))
+        .isInstanceOf(DamagedLog.class)
+        .hasMessageContaining("term and vote");
     assertThat(examine(node).lost()).isEmpty();
     Path _ = repair(node, Role.ONLY_MEMBER);
     assertStarts(node, writes, 0);

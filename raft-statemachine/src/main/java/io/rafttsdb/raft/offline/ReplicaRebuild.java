@@ -40,8 +40,7 @@ public record ReplicaRebuild(
   public DamageReport write(ReplicaConfig successor, Consumer<String> progress) throws IOException {
     OfflineReplica old =
         OfflineReplica.of(oldDirectory, ReplicaConfig.groupId(successor.clusterId(), oldShard));
-    try (SalvagedShard salvaged =
-        SalvagedShard.replay(old, successor.directory(), Long.MAX_VALUE, progress)) {
+    try (SalvagedShard salvaged = SalvagedShard.salvage(old, successor.directory(), progress)) {
       salvaged.expectState();
       salvaged.unseal();
       salvaged.keepBlocks();

@@ -158,10 +158,10 @@ public final class ReplicaRecovery implements Closeable {
       best.expectState();
     }
     long committed = OfflineReplica.committedIndex(replicas);
-    if (committed > Math.max(best.lastIndex, best.replica.knownIndex())) {
+    if (committed > Math.max(best.lastKeptIndex(), best.replica.knownIndex())) {
       best.noteLoss(
           "those of entries "
-              + (best.lastIndex + 1)
+              + (best.lastKeptIndex() + 1)
               + " to "
               + committed
               + ", which only a damaged replica had");
@@ -189,8 +189,7 @@ public final class ReplicaRecovery implements Closeable {
         DurableFiles.delete(made);
       }
     });
-    SalvagedShard salvaged =
-        resources.add(SalvagedShard.replay(replica, made, Long.MAX_VALUE, progress));
+    SalvagedShard salvaged = resources.add(SalvagedShard.salvage(replica, made, progress));
     replayed.put(shard, salvaged);
     return salvaged;
   }
@@ -360,9 +359,9 @@ public final class ReplicaRecovery implements Closeable {
         number,
         from.containsKey(number) ? salvaged.replica.directory() : null,
         settings,
-        salvaged.lastIndex,
+        salvaged.lastKeptIndex(),
         markIndex,
-        Math.max(0, salvaged.lastIndex - committed),
+        Math.max(0, salvaged.lastKeptIndex() - committed),
         head.minMs() > head.maxMs() ? Long.MIN_VALUE : head.maxMs(),
         head.seriesCount(),
         (int) shard.manifest().parts().stream().filter(ManifestPart::isBuilt).count(),

@@ -147,8 +147,7 @@ public final class ReplicaRepair implements Closeable {
     OfflineReplica replica = OfflineReplica.of(directory, group, first);
     boolean knowsOthers = shard == 0 ? node.knowsOthers : !rebuilt.containsKey(0);
     if (first != null && isAlone(first, replica, knowsOthers)) {
-      SalvagedShard salvaged =
-          resources.add(SalvagedShard.replay(replica, work, Long.MAX_VALUE, progress));
+      SalvagedShard salvaged = resources.add(SalvagedShard.salvage(replica, work, progress));
       salvaged.storage.searchAlso(List.copyOf(node.directories.values()));
       salvaged.keepBlocks();
       rebuilt.put(shard, salvaged);

@@ -11,11 +11,11 @@ import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.raft.log.RaftPaths;
 import io.rafttsdb.raft.settings.ConfiguredSettings;
 import io.rafttsdb.raft.settings.SettingsCopy;
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardRecovery;
 import io.rafttsdb.storage.api.AgeLimit;
 import io.rafttsdb.storage.api.ClusterVersions;
-import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.LostSamples;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RetentionFilter;
@@ -30,6 +30,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -38,8 +39,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state that can be made of a stopped replica's directory, built in another directory: the best
- * image, the log as far as it is readable without a gap, and the intact blocks. Every readable
- * entry counts as committed. The old directory is only read.
+ * image, the log up to its first gap, what is certain in the {@link LaterEntries}, and the intact
+ * blocks. Every readable entry counts as committed. The old directory is only read.
  */
 final class SalvagedShard implements Closeable {
 
@@ -64,7 +65,7 @@ final class SalvagedShard implements Closeable {
   final OfflineReplica replica;
   final ShardRecovery storage;
 
-  /** The last entry that the state includes. */
+  /** The last entry up to which the state lacks none. */
   final long lastIndex;
 
   private final Shard shard;
@@ -73,15 +74,36 @@ final class SalvagedShard implements Closeable {
   private final List<LostSamples> lost = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
 
-  // What the entries after a gap say. They can't be applied: their series' refs are unknown.
-  private final List<String> laterDeletes = new ArrayList<>();
-  private long laterDeleteCount;
+  // The Head's newest time, and the settings, after the entry at lastIndex.
+  private long newestMs;
+  private @Nullable Settings lastSettings;
+
+  // What the entries after a gap say. Only the deletes that may be undone stay in the list.
+  private final List<LaterDelete> laterDeletes = new ArrayList<>();
   private @Nullable Settings laterSettings;
   private long laterSettingsIndex;
+
+  /** Null unless entries after a gap were applied. */
+  private @Nullable LaterEntries later;
 
   private boolean hasAdoptedBlocks;
   private boolean hasLostState;
   private boolean isWiped;
+
+  private record LaterDelete(long index, String selector, long minMs, long maxMs) {
+    boolean overlaps(ManifestPart part) {
+      return minMs < part.endMs() && maxMs >= part.minMs();
+    }
+
+    @Override
+    public String toString() {
+      return selector
+          + " from "
+          + Instant.ofEpochMilli(minMs)
+          + " to "
+          + Instant.ofEpochMilli(maxMs);
+    }
+  }
 
   private SalvagedShard(
       OfflineReplica replica, ShardRecovery storage, long upToIndex, Consumer<String> progress) {
@@ -92,7 +114,23 @@ final class SalvagedShard implements Closeable {
     this.progress = progress;
   }
 
-  /** Loads the best image into a new directory, and replays the log at most up to an entry. */
+  /** Builds all that is certain, for a shard that begins a new history. */
+  static SalvagedShard salvage(OfflineReplica replica, Path to, Consumer<String> progress)
+      throws IOException {
+    SalvagedShard salvaged = replay(replica, to, Long.MAX_VALUE, progress);
+    try {
+      salvaged.applyLaterEntries();
+      return salvaged;
+    } catch (IOException | RuntimeException | Error e) {
+      salvaged.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Loads the best image into a new directory, and replays the log up to its first gap, but at most
+   * up to an entry.
+   */
   static SalvagedShard replay(
       OfflineReplica replica, Path to, long upToIndex, Consumer<String> progress)
       throws IOException {
@@ -117,6 +155,8 @@ final class SalvagedShard implements Closeable {
               + " but it ends at "
               + shard.publishedIndex());
     }
+    newestMs = shard.stats().maxMs();
+    lastSettings = shard.settings();
     if (applier.wrongLabels.sum() > 0) {
       progress.accept(
           "warning: "
@@ -150,6 +190,40 @@ final class SalvagedShard implements Closeable {
     }
   }
 
+  /** A log that contradicts the image is that of a deposed leader. */
+  private void applyLaterEntries() throws IOException {
+    LogPosition image = storage.origin().position();
+    if (!lacksEntries()
+        || shard.settings() == null
+        || shard.isSealedOrReleased()
+        || replica.log().contradicts(image.term(), image.index())) {
+      return;
+    }
+    LaterEntries entries = new LaterEntries(shard, applier.wrongLabels.sum());
+    replica.log().forEachAfter(lastIndex, entry -> visitLater(entry, entries));
+    later = entries.entries() == 0 ? null : entries;
+  }
+
+  private void visitLater(LogEntryProto entry, LaterEntries entries) throws IOException {
+    long term =
+        Math.max(storage.origin().position().term(), replica.log().termAt(entries.lastIndex()));
+    if (entry.getTerm() < term) {
+      return; // an interrupted truncation has left it behind
+    }
+    entries.apply(entry.getIndex(), entry.hasStateMachineLogEntry() ? decode(entry) : null);
+    if (entries.entries() % FLUSH_ENTRIES == 0) {
+      int _ = shard.flushChunks();
+    }
+    if (entries.entries() % PROGRESS_ENTRIES == 0) {
+      progress.accept("salvaged entry " + entry.getIndex() + " of " + replica.log().lastIndex());
+    }
+  }
+
+  /** The last entry of which the state has anything. */
+  long lastKeptIndex() {
+    return later == null ? lastIndex : later.lastIndex();
+  }
+
   private static LogCommand decode(LogEntryProto entry) throws IOException {
     try {
       return CommandCodec.decode(entry.getStateMachineLogEntry().getLogData().toByteArray());
@@ -162,14 +236,10 @@ final class SalvagedShard implements Closeable {
     if (command instanceof LogCommand.Configure(Settings settings)) {
       laterSettings = settings;
       laterSettingsIndex = index;
-    } else if (command instanceof LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs)
-        && laterDeleteCount++ < DELETES_SHOWN_MAX) {
-      laterDeletes.add(
-          matchers.stream().map(Matcher::toString).collect(Collectors.joining(",", "{", "}"))
-              + " from "
-              + Instant.ofEpochMilli(minMs)
-              + " to "
-              + Instant.ofEpochMilli(maxMs));
+    } else if (command instanceof LogCommand.Delete(List<Matcher> matchers, long min, long max)) {
+      String selector =
+          matchers.stream().map(Matcher::toString).collect(Collectors.joining(",", "{", "}"));
+      laterDeletes.add(new LaterDelete(index, selector, min, max));
     }
   }
 
@@ -195,9 +265,9 @@ final class SalvagedShard implements Closeable {
       warnings.add(
           (shard.settings() == null
                   ? "all rules and metric metadata are lost"
-                  : "changes of rules, metadata and settings after entry "
+                  : "changes of rules after entry "
                       + lastIndex
-                      + " are undone")
+                      + " are undone, and those of metadata and settings may be")
               + ": load the rules again, and check these settings in particular: "
               + RULE_SETTINGS);
       hasLostState = true;
@@ -255,19 +325,23 @@ final class SalvagedShard implements Closeable {
       return;
     }
     Settings own = shard.settings();
-    HeadStats head = shard.stats();
     ShardRecovery.Outcome outcome =
         lacksEntries() ? storage.keepAllBlocks() : storage.keepNamedBlocks();
     lost.addAll(outcome.lost());
     hasAdoptedBlocks = !outcome.adopted().isEmpty();
+    List<ManifestPart> parts = new ArrayList<>(shard.manifest().parts());
+    parts.removeIf(part -> !outcome.adopted().contains(part.ulid()));
+    // Such a block may be older than a delete, or have samples that were written after it. So the
+    // delete is not applied to it, and is left to the operator.
+    Set<Long> applied = later == null ? Set.of() : later.deleteIndexes();
+    laterDeletes.removeIf(
+        delete -> applied.contains(delete.index) && parts.stream().noneMatch(delete::overlaps));
     if (lacksEntries() && own == null) {
       noteLostState();
     } else {
-      noteLostEntries(head);
+      noteLostEntries();
     }
     if (hasAdoptedBlocks) {
-      List<ManifestPart> parts = new ArrayList<>(shard.manifest().parts());
-      parts.removeIf(part -> !outcome.adopted().contains(part.ulid()));
       warnings.add(
           "intact blocks kept although their log entries are lost: "
               + parts.size()
@@ -279,38 +353,49 @@ final class SalvagedShard implements Closeable {
     }
   }
 
-  /** Notes the losses of a log that is only truncated. */
+  /** For a log that is only truncated, call it in place of {@link #keepBlocks}. */
   void noteLostEntries() {
-    noteLostEntries(shard.stats());
-  }
-
-  private void noteLostEntries(HeadStats head) {
     if (!lacksEntries()) {
       return;
     }
-    String cause =
-        lastIndex < replica.knownIndex()
-            ? "those written after entry " + lastIndex
-            : "any written after entry "
-                + lastIndex
-                + "; without the commit mark it is unknown whether there were any";
-    Settings settings = shard.settings();
-    if (settings == null || head.maxMs() == Long.MIN_VALUE) {
+    String cause = lostWrites();
+    if (lastSettings == null || newestMs == Long.MIN_VALUE) {
       lost.add(LostSamples.ofAnyTime(cause));
     } else {
       lost.add(
           new LostSamples(
-              AgeLimit.oldestMs(settings, head.maxMs()),
+              AgeLimit.oldestMs(lastSettings, newestMs),
               Long.MAX_VALUE,
-              cause + "; the newest sample was then from " + Instant.ofEpochMilli(head.maxMs())));
+              cause + "; the newest sample was then from " + Instant.ofEpochMilli(newestMs)));
+    }
+    if (later != null) {
+      warnings.add(later.kept());
     }
     warnings.add(
-        "deletes and changes of rules after entry "
+        (later == null ? "deletes and" : "the deletes in unreadable entries and all")
+            + " changes of rules after entry "
             + lastIndex
             + " are undone, and changes of"
             + " settings may be: check them, and delete again what has come back");
     warnings.add("with shard 0, check these settings in particular: " + RULE_SETTINGS);
     noteLaterDeletes();
+  }
+
+  private String lostWrites() {
+    if (later != null) {
+      long end = Math.max(replica.knownIndex(), later.lastIndex());
+      return "those of the entries after entry "
+          + lastIndex
+          + " that can't be read ("
+          + (end - lastIndex - later.entries())
+          + (replica.mark() == null ? "; without the commit mark there may be more)" : ")")
+          + later.losses();
+    }
+    return lastIndex < replica.knownIndex()
+        ? "those written after entry " + lastIndex
+        : "any written after entry "
+            + lastIndex
+            + "; without the commit mark it is unknown whether there were any";
   }
 
   private void noteLostState() {
@@ -338,10 +423,12 @@ final class SalvagedShard implements Closeable {
   }
 
   private void noteLaterDeletes() {
-    laterDeletes.forEach(delete -> warnings.add("this delete may be undone: " + delete));
-    if (laterDeleteCount > laterDeletes.size()) {
+    laterDeletes.stream()
+        .limit(DELETES_SHOWN_MAX)
+        .forEach(delete -> warnings.add("this delete may be undone: " + delete));
+    if (laterDeletes.size() > DELETES_SHOWN_MAX) {
       warnings.add(
-          "also possibly undone: " + (laterDeleteCount - laterDeletes.size()) + " more deletes");
+          "also possibly undone: " + (laterDeletes.size() - DELETES_SHOWN_MAX) + " more deletes");
     }
   }
 

@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.raft.offline;
+
+import org.jspecify.annotations.NullMarked;
