@@ -81,11 +81,7 @@ final class LaterEntries {
           publish();
         }
       }
-      // Its conditions name revisions, which shift as refs do, and have no checksum.
-      case LogCommand.Commit(Transaction transaction) -> {
-        SampleBatch samples = transaction.samples();
-        ruleResults += samples == null ? 0 : samples.sentCount();
-      }
+      case LogCommand.Commit(Transaction transaction) -> keepSamplesOf(transaction);
       // They were planned for another state. Their blocks are kept as they are found on the disk,
       // and the new leader plans the rest again.
       case LogCommand.CutHead _,
@@ -114,6 +110,19 @@ final class LaterEntries {
 
   private void publish() {
     shard.publish(shard.publishedIndex() + 1);
+  }
+
+  /** Only samples alone are certain: revisions shift as refs do, and have no checksum. */
+  private void keepSamplesOf(Transaction transaction) {
+    SampleBatch samples = transaction.samples();
+    if (samples == null) {
+      return;
+    }
+    if (transaction.conditions().isEmpty() && transaction.changes().isEmpty()) {
+      append(samples);
+    } else {
+      ruleResults += samples.sentCount();
+    }
   }
 
   private void append(SampleBatch batch) {

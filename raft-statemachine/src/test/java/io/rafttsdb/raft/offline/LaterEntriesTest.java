@@ -90,7 +90,7 @@ final class LaterEntriesTest {
     long firstNewRef = Long.MAX_VALUE;
     for (int index = first; index < end; index++) {
       firstNewRef = index == gap ? nextRef() : firstNewRef;
-      long nowMs = START_MS + index * 10 * MINUTE_MS;
+      long nowMs = START_MS + index * 10L * MINUTE_MS;
       int choice = random.nextInt(10);
       if (choice == 0 && index >= gap) { // no block is built here, and the next cut waits for that
         long rangeMs = SETTINGS.blockRangeMs();
@@ -237,6 +237,37 @@ final class LaterEntriesTest {
       assertThat(points(salvaged)).isEmpty();
       assertThat(salvaged.storage.shard().keyValues("k")).isEmpty();
       assertThat(report(salvaged)).contains("later results of rules (1)", "changes of rules");
+    }
+  }
+
+  /** All shards but 0 get them so, and the rules, whose progress is in shard 0, repeat none. */
+  @Test
+  void resultsOfRulesThatComeAloneAreKeptAndShiftNoRef() throws IOException {
+    write(point("a", 0));
+    int lost = write(point("a", 1));
+    SampleBatch results = batch(List.of(point("recorded", 2)));
+    add(new LogCommand.Commit(new Transaction(List.of(), List.of(), results)));
+    write(point("b", 2));
+    write(point("b", 3));
+
+    try (SalvagedShard salvaged = salvage(Set.of(lost))) {
+      assertThat(points(salvaged))
+          .containsExactlyInAnyOrder(
+              point("a", 0), point("recorded", 2), point("b", 2), point("b", 3));
+      assertThat(report(salvaged)).doesNotContain("results of rules");
+    }
+  }
+
+  @Test
+  void resultsOfRulesThatWereOvertakenStayOut() throws IOException {
+    int lost = write(point("a", 0));
+    SampleBatch results = batch(List.of(point("recorded", 1)));
+    add(
+        new LogCommand.Commit(
+            new Transaction(List.of(new Transaction.Condition("k", 7)), List.of(), results)));
+
+    try (SalvagedShard salvaged = salvage(Set.of(lost))) {
+      assertThat(points(salvaged)).isEmpty();
     }
   }
 
