@@ -153,7 +153,7 @@ public final class BlockWork {
 
   /**
    * Pulls a block that another node has imported, before it enters the manifest. A partial download
-   * is kept for the next attempt. One thread at a time per block.
+   * is kept for the next attempt.
    */
   public void stage(Ulid ulid, BlockFacts facts, RemoteShard from)
       throws IOException, InterruptedException {

@@ -169,11 +169,6 @@ public final class ShardFiles {
     blocks.search(ulid);
   }
 
-  /** If so, {@link #stageBlock} would fail. */
-  public boolean isDownloading(Ulid ulid) {
-    return directory.puller.isPulling(ulid);
-  }
-
   /** Downloads a block that another node is importing; see {@link BlockWork#stage}. */
   public void stageBlock(Ulid ulid, BlockFacts facts, RemoteShard from)
       throws IOException, InterruptedException {

@@ -2,6 +2,7 @@ package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -9,7 +10,9 @@ import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -53,6 +56,37 @@ class StagedBlockTest {
       work.sweep();
 
       assertThat(work.has(block)).isFalse();
+    }
+  }
+
+  /** A majority had the block first, so its entry arrives during this node's download. */
+  @Test
+  void aRepairWaitsForTheDownloadOfAStagedBlock() throws Exception {
+    try (BlockShard other = BlockShard.open(root.resolve("other"));
+        BlockShard here = BlockShard.open(root.resolve("here"))) {
+      Ulid block = other.block(0);
+      BlockFacts facts =
+          Objects.requireNonNull(other.tsdb().manifest().part(block).orElseThrow().facts());
+      FaultySource second = new FaultySource();
+      FutureTask<Boolean> repair =
+          new FutureTask<>(() -> {
+            here.parts.puller.pull(
+                block, facts, List.of(second.of("other", other.tsdb().servedFiles())));
+            return here.store.has(block);
+          });
+      Thread repairing = Thread.ofPlatform().daemon().unstarted(repair);
+      FaultySource slow = new FaultySource();
+      slow.delayFiles(() -> {
+        if (repairing.getState() == Thread.State.NEW) {
+          repairing.start();
+          await().until(() -> repair.isDone() || repairing.getState() == Thread.State.WAITING);
+        }
+      });
+
+      here.tsdb().blocks().stage(block, facts, slow.of("other", other.tsdb().servedFiles()));
+
+      assertThat(repair).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(true);
+      assertThat(second.given()).isZero();
     }
   }
 

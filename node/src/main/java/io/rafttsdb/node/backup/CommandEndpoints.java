@@ -15,7 +15,6 @@ import io.rafttsdb.node.peer.PeerMessage;
 import io.rafttsdb.node.peer.PeerRoute;
 import io.rafttsdb.node.peer.PeerRoute.None;
 import io.rafttsdb.node.peer.QuestionFormat;
-import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.ShardTable.ShardHandler;
 import io.rafttsdb.raft.Member;
@@ -55,7 +54,6 @@ public final class CommandEndpoints {
   private static final Duration STAGE_LIMIT = Duration.ofMinutes(1);
 
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(10);
-  private static final Duration DOWNLOAD_POLL = Duration.ofMillis(250);
 
   static final Command<Ulid> FREEZE =
       new Command<>(
@@ -188,11 +186,6 @@ public final class CommandEndpoints {
     Stagings.Staging staging =
         () -> {
           ShardLogContext.adoptThread(replica.shard());
-
-          // A replica fetches a block of its manifest without being asked.
-          while (replica.files().isDownloading(block.ulid())) {
-            Pause.of(DOWNLOAD_POLL);
-          }
           replica.files().stageBlock(block.ulid(), block.facts(), replica.on(source));
         };
     try {

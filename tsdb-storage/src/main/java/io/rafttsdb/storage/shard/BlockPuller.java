@@ -17,6 +17,7 @@ import io.rafttsdb.storage.shard.part.PartStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -41,7 +42,7 @@ import org.slf4j.LoggerFactory;
  *   incoming/&lt;ULID&gt;-&lt;checksum&gt;/           complete, checked and forced
  * </pre>
  *
- * <p>Thread-safe; only one thread at a time can pull a given block.
+ * <p>Thread-safe. A second download of a block waits for the first.
  */
 public final class BlockPuller {
   private static final Logger LOG = LoggerFactory.getLogger(BlockPuller.class);
@@ -61,8 +62,8 @@ public final class BlockPuller {
   /** The former blocks that were not intact, so that each is read only once. */
   private final Set<Ulid> unusable = ConcurrentHashMap.newKeySet();
 
-  /** Added to under the lock of this, so that a download never begins while it is being deleted. */
-  private final Set<Ulid> pulling = ConcurrentHashMap.newKeySet();
+  /** Guarded by this, so that a download never begins while it is being deleted. */
+  private final Set<Ulid> pulling = new HashSet<>();
 
   public final LongAdder pulled = new LongAdder();
   public final LongAdder verifiedBytes = new LongAdder();
@@ -88,13 +89,24 @@ public final class BlockPuller {
   }
 
   /**
-   * Downloads a block into the store, first quarantining any copy that is there. Peers are tried in
+   * Downloads a block into the store, first quarantining a copy that differs. Peers are tried in
    * order; if all fail, the partial download is kept for the next attempt.
    */
   public void pull(Ulid ulid, BlockFacts facts, List<RemoteShard> peers)
       throws IOException, InterruptedException {
-    fetch(ulid, facts.checksum(), facts.sizeBytes(), peers);
-    adopt(ulid, facts.checksum());
+    begin(ulid);
+    try {
+      // The entry of an import may arrive while this node is still fetching its block.
+      if (store.has(ulid) && checksumOf(store.directory().of(ulid)).equals(facts.checksum())) {
+        return;
+      }
+      if (!isFetchedOrReused(ulid, facts.checksum())) {
+        download(ulid, facts.checksum(), facts.sizeBytes(), peers);
+      }
+      adopt(ulid, facts.checksum());
+    } finally {
+      end(ulid);
+    }
   }
 
   /** Moves a fetched block into the store. */
@@ -117,7 +129,7 @@ public final class BlockPuller {
         download(ulid, checksum, sizeBytes, peers);
       }
     } finally {
-      pulling.remove(ulid);
+      end(ulid);
     }
   }
 
@@ -130,16 +142,15 @@ public final class BlockPuller {
 
   /** How much {@link #fetch} would still download. A former replica's intact block is taken now. */
   public long bytesToFetch(Ulid ulid, Digest checksum, long sizeBytes) throws IOException {
-    if (isPulling(ulid)) {
+    if (!tryBegin(ulid)) {
       return 0;
     }
-    begin(ulid);
     try {
       return isFetchedOrReused(ulid, checksum)
           ? 0
           : Math.max(0, sizeBytes - BlockFiles.bytesIn(partial(ulid, checksum)));
     } finally {
-      pulling.remove(ulid);
+      end(ulid);
     }
   }
 
@@ -180,14 +191,19 @@ public final class BlockPuller {
     return incoming.resolve(ulid + "-" + checksum + PARTIAL);
   }
 
-  public boolean isPulling(Ulid ulid) {
-    return pulling.contains(ulid);
+  private synchronized boolean tryBegin(Ulid ulid) {
+    return pulling.add(ulid);
   }
 
-  private synchronized void begin(Ulid ulid) throws IOException {
-    if (!pulling.add(ulid)) {
-      throw new IOException("block " + ulid + " is already being downloaded");
+  private synchronized void begin(Ulid ulid) throws InterruptedException {
+    while (!tryBegin(ulid)) {
+      wait();
     }
+  }
+
+  private synchronized void end(Ulid ulid) {
+    pulling.remove(ulid);
+    notifyAll();
   }
 
   /** Deletes a download of a block, unless that block is being pulled. */
