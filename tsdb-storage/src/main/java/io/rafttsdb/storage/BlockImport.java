@@ -436,8 +436,8 @@ public final class BlockImport implements AutoCloseable {
     @Override
     public long write(long minMs, long endMs, boolean isLast)
         throws IOException, InterruptedException {
-      Ulid name =
-          recognizable == null ? names.get() : recognizable.of(names.get(), written.size(), isLast);
+      Ulid fresh = ImportNames.marked(names.get());
+      Ulid name = recognizable == null ? fresh : recognizable.of(fresh, written.size(), isLast);
       held.put(name, directory);
       directory.sweeper.hold(name);
       BlockFacts facts =

@@ -60,6 +60,7 @@ import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.EarlierValues;
+import io.rafttsdb.storage.shard.PartsEnd;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.Blocks;
 import io.rafttsdb.storage.snapshot.LoadedSnapshot;
@@ -118,6 +119,7 @@ public final class Shard implements ShardReader, Closeable {
   final ShardState state;
   private final @Nullable ShardDirectory directory;
   private final @Nullable BlockWork blocks;
+  private final PartsEnd partsEnd = new PartsEnd();
 
   /**
    * What a shard needs from its owner.
@@ -950,15 +952,20 @@ public final class Shard implements ShardReader, Closeable {
 
   @Override
   public Optional<Ulid> missingBlockFor(SampleBatch batch) {
-    return blocks == null
+    Manifest manifest = manifest();
+    return blocks == null || partsEnd.of(manifest) <= EarlierValues.oldestSentMs(batch)
         ? Optional.empty()
         : EarlierValues.missingBlockFor(
-            manifest(), stats(), this::newestMsOf, blocks::missing, batch);
+            manifest, stats(), this::newestMsOf, blocks.missing(), batch);
   }
 
   @Override
   public BitSet inOrderOverImports(SampleBatch batch, long nowMs) {
-    return EarlierValues.inOrderOverImports(manifest(), stats(), this::newestMsOf, batch, nowMs);
+    Manifest manifest = manifest();
+    HeadStats head = stats();
+    return partsEnd.of(manifest) <= head.minValidMs()
+        ? new BitSet(0)
+        : EarlierValues.inOrderOverImports(manifest, head, this::newestMsOf, batch, nowMs);
   }
 
   @Override

@@ -152,6 +152,12 @@ final class ImportRaceTest {
     return tsdb.manifest().parts().stream().map(ManifestPart::ulid).toList();
   }
 
+  private void buildWaiting() throws Exception {
+    for (Ulid waiting : tsdb.manifest().pendingBlocks()) {
+      shard.built(waiting, shard.build(waiting));
+    }
+  }
+
   private void buildAndMerge() throws Exception {
     for (Ulid waiting : tsdb.manifest().pendingBlocks()) {
       shard.built(waiting, shard.build(waiting));
@@ -296,18 +302,63 @@ final class ImportRaceTest {
     assertThat(shard.samples()).containsExactly("1 7.0", "2 7.0", "3 7.0", "4 4.0");
   }
 
-  @Test
-  void aCurrentSampleWinsOverOneFromAClockThatWasAhead() throws Exception {
-    upgrade();
+  private void rewindFromTheFuture() throws Exception {
     write("a", LATER_MS + DAY_MS, 1);
     for (int step = 0; step < 2; step++) {
       assertThat(shard.<CutResult>entry(each -> each.rewind(BASE_MS, name())))
           .isInstanceOf(CutResult.Done.class);
-      for (Ulid waiting : tsdb.manifest().pendingBlocks()) {
-        shard.built(waiting, shard.build(waiting));
-      }
+      buildWaiting();
     }
     assertThat(tsdb.stats().minValidMs()).isEqualTo(BASE_MS);
+  }
+
+  @Test
+  void anImportedValueStaysBesideABlockFromTheFuture() throws Exception {
+    upgrade();
+    rewindFromTheFuture();
+    assertThat(conflictsIf(() -> {})).isZero();
+    SampleBatch batch =
+        sample("a", BASE_MS + 1, 1).sample(BASE_MS + 3, 1).sample(LATER_MS + DAY_MS, 2).build();
+
+    assertThat(tsdb.inOrderOverImports(batch, BASE_MS).stream()).containsExactly(0);
+    assertThat(conflictsWithImports(batch, BASE_MS).stream()).containsExactly(0);
+  }
+
+  @Test
+  void anImportedValueStaysInAMergeWithABlockFromTheFutureWhoseLaterValuesYield() throws Exception {
+    upgrade();
+    clockMs = BASE_MS - DAY_MS;
+    assertThat(conflictsOf(blockWith(7, 0, 3, RANGE_MS - 1), () -> {}, () -> {})).isZero();
+    clockMs = BASE_MS + 2;
+    assertThat(conflictsIf(() -> {})).isZero();
+    SampleBatch batch = sample("a", BASE_MS + 2, 1).sample(BASE_MS + 3, 1).build();
+
+    assertThat(conflictsWithImports(batch, clockMs).stream()).containsExactly(0);
+    buildAndMerge();
+    assertThat(conflictsWithImports(batch, clockMs).stream()).containsExactly(0);
+  }
+
+  @Test
+  void aCurrentSampleWinsOverALateOneFromTheFutureUntilItsEnd() throws Exception {
+    upgrade();
+    clockMs = BASE_MS - DAY_MS;
+    write("clock", LATER_MS + DAY_MS, 0);
+    write("a", BASE_MS + RANGE_MS - 1, 1);
+    assertThat(shard.<CutResult>entry(each -> each.cut(LATER_MS, name())))
+        .isInstanceOf(CutResult.Done.class);
+    buildWaiting();
+    cutLateSamples();
+    buildWaiting();
+    rewindFromTheFuture();
+    SampleBatch current = sample("a", BASE_MS + RANGE_MS - 1, 2).build();
+
+    assertThat(conflictsWithImports(current, BASE_MS + RANGE_MS).stream()).isEmpty();
+  }
+
+  @Test
+  void aCurrentSampleWinsOverOneFromAClockThatWasAhead() throws Exception {
+    upgrade();
+    rewindFromTheFuture();
     SampleBatch current = sample("a", LATER_MS + DAY_MS, 2).build();
 
     assertThat(conflictsWithImports(current, LATER_MS + DAY_MS + RANGE_MS).stream()).isEmpty();
@@ -327,6 +378,7 @@ final class ImportRaceTest {
   @Test
   void theCutOfASlowImportIsNotFromTheFuture() throws Exception {
     upgrade();
+    clockMs = BASE_MS + 2;
     long entryMs = BASE_MS + Duration.ofMinutes(30).toMillis();
     Step meanwhile =
         () -> {
@@ -334,9 +386,12 @@ final class ImportRaceTest {
           write("b", BASE_MS + 1, 1);
         };
     assertThat(conflictsIf(meanwhile)).isZero();
+    SampleBatch other = sample("a", BASE_MS + 2, 1).build();
 
-    assertThat(conflictsWithImports(sample("a", BASE_MS + 2, 1).build(), entryMs).stream())
-        .containsExactly(0);
+    assertThat(conflictsWithImports(other, entryMs).stream()).containsExactly(0);
+    clockMs = entryMs;
+    buildAndMerge();
+    assertThat(conflictsWithImports(other, entryMs).stream()).containsExactly(0);
   }
 
   @Test

@@ -118,6 +118,10 @@ public final class HeadQuerier {
         head.contents.limits.shownTenants);
   }
 
+  public Manifest manifest() {
+    return head.published().manifest();
+  }
+
   public HeadStats stats() {
     return head.published().stats();
   }

@@ -27,7 +27,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongUnaryOperator;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,13 +116,9 @@ public final class EarlierValues {
       Manifest manifest,
       HeadStats head,
       LongUnaryOperator newestMsOfRef,
-      Supplier<List<Ulid>> missing,
+      List<Ulid> missing,
       SampleBatch batch) {
-    long oldestMs = oldestSentMs(batch);
-    if (manifest.parts().stream().allMatch(part -> part.endMs() <= oldestMs)) {
-      return Optional.empty();
-    }
-    for (Ulid ulid : missing.get()) {
+    for (Ulid ulid : missing) {
       ManifestPart part = manifest.part(ulid).orElse(null);
       for (int row = 0; part != null && row < batch.rowCount(); row++) {
         for (int i = batch.sampleStart(row); i < batch.sampleEnd(row); i++) {
@@ -142,7 +137,7 @@ public final class EarlierValues {
   }
 
   /** Without the starts, which may be days old, and are never stored out of order. */
-  private static long oldestSentMs(SampleBatch batch) {
+  public static long oldestSentMs(SampleBatch batch) {
     long oldestMs = Long.MAX_VALUE;
     for (int i = 0; i < batch.sampleCount(); i++) {
       if (batch.timestampMs(i) < oldestMs && !batch.isStart(i)) {
@@ -153,11 +148,8 @@ public final class EarlierValues {
   }
 
   /**
-   * The samples of a batch that apply would store in order at a time which an imported block
-   * covers. They would hide its values, so they have to be compared before their entry.
-   *
-   * <p>None while the shard has blocks from a clock that was ahead, since current samples must win
-   * over those. After a merge, the manifest does not show which parts came from an import.
+   * The samples of a batch that apply would store in order at a time for which a block may have an
+   * imported value. They would hide it, so they have to be compared before their entry.
    *
    * @param head must not be older than the manifest, or a new cut would look like such a block
    */
@@ -167,24 +159,25 @@ public final class EarlierValues {
       LongUnaryOperator newestMsOfRef,
       SampleBatch batch,
       long nowMs) {
-    long fromMs = head.minValidMs();
-    long endMs = fromMs;
-    BitSet samples = new BitSet(0);
-    for (ManifestPart part : manifest.parts()) {
-      if (part.endMs() > fromMs) {
-        if (isFromTheFuture(part, nowMs)) {
-          return samples;
-        }
-        endMs = Math.max(endMs, part.endMs());
+    long oldestMs = Long.MAX_VALUE;
+    for (int i = 0; i < batch.sampleCount(); i++) {
+      if (batch.timestampMs(i) >= head.minValidMs()) {
+        oldestMs = Math.min(oldestMs, batch.timestampMs(i));
       }
     }
-    for (int row = 0; endMs > fromMs && row < batch.rowCount(); row++) {
-      for (int i = batch.sampleStart(row); i < batch.sampleEnd(row); i++) {
-        long timestampMs = batch.timestampMs(i);
-        if (timestampMs < endMs
-            && timestampMs >= fromMs
-            && timestampMs > newestMsOfRef.applyAsLong(batch.ref(row))) {
-          samples.set(i);
+    BitSet samples = new BitSet(0);
+    for (ManifestPart part : manifest.parts()) {
+      long fromMs = Math.max(part.minMs(), oldestMs);
+      long endMs = part.endMs() > fromMs ? guardedEndMs(part, nowMs) : fromMs;
+      for (int row = 0; endMs > fromMs && row < batch.rowCount(); row++) {
+        for (int i = batch.sampleStart(row); i < batch.sampleEnd(row); i++) {
+          long timestampMs = batch.timestampMs(i);
+          if (timestampMs < endMs
+              && timestampMs >= fromMs
+              && !samples.get(i)
+              && timestampMs > newestMsOfRef.applyAsLong(batch.ref(row))) {
+            samples.set(i);
+          }
         }
       }
     }
@@ -192,14 +185,29 @@ public final class EarlierValues {
   }
 
   /**
-   * Whether a part that reaches into the Head's time has samples of a clock that was ahead. The
-   * names tell that until the present has passed its end: it was imported or rewritten before its
-   * time, or that clock has cut it off, an hour or more after its end.
+   * The time before which a part's values must stay. Current samples must win over those of a clock
+   * that was ahead, so a part with such samples is guarded only up to the last import into it.
+   */
+  private static long guardedEndMs(ManifestPart part, long nowMs) {
+    if (!isFromTheFuture(part, nowMs)) {
+      return part.endMs();
+    }
+    for (Ulid source : part.sources().reversed()) {
+      if (ImportNames.isMarked(source) && !BlockAges.isAhead(source.timeMs(), nowMs)) {
+        return Math.min(part.endMs(), source.timeMs() + 1);
+      }
+    }
+    return Long.MIN_VALUE;
+  }
+
+  /**
+   * Whether a part that reaches into the Head's time may have samples of a clock that was ahead.
+   * The names tell that until the present has passed its end: it was imported or rewritten before
+   * its time, or that clock has cut it off, an hour or more after its end.
    */
   private static boolean isFromTheFuture(ManifestPart part, long nowMs) {
     long enteredMs = part.sources().getLast().timeMs();
-    // The cut that an import causes has the time at which that import began in its name.
-    long madeMs = part.isLate() ? nowMs : Math.min(enteredMs, part.ulid().timeMs());
+    long madeMs = Math.min(enteredMs, part.ulid().timeMs());
     return part.origin() == ManifestPart.Origin.HEAD
         || BlockAges.isAhead(part.endMs(), Math.min(madeMs, nowMs))
         || BlockAges.isAhead(enteredMs, nowMs);

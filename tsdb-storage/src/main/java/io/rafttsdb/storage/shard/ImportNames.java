@@ -36,6 +36,19 @@ public record ImportNames(Ulid part, Manifest manifest, boolean isReplaceable) {
   /** Keeps 0.4.0, which would not wait for a confirmation, from recognizing the names. */
   private static final int NEEDS_CONFIRMATION = 4;
 
+  /** Twelve of the 16 bits after a name's time. The others stay random. */
+  private static final long MARK = 0xfff0;
+
+  /** Marks a name as that of an import, which then shows among the sources of a merge. */
+  public static Ulid marked(Ulid fresh) {
+    return new Ulid(fresh.high() | MARK, fresh.low());
+  }
+
+  /** True also for one in 4,096 other names, whose blocks are then compared without need. */
+  static boolean isMarked(Ulid name) {
+    return (name.high() & MARK) == MARK;
+  }
+
   /** The name of a piece, counted from 0, if the pieces together have all samples of the part. */
   public Ulid of(Ulid fresh, int piece, boolean isLast) {
     return new Ulid(fresh.high(), hash(piece, isLast));

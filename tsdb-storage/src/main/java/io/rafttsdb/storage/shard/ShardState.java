@@ -163,7 +163,7 @@ public final class ShardState implements Closeable {
 
   /** As of the last published entry. */
   public Manifest manifest() {
-    return published().state().manifest();
+    return published().manifest();
   }
 
   /** Whether a built part can be neither read nor rebuilt from this Head and these blocks. */
