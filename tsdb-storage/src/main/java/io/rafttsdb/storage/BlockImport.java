@@ -145,6 +145,10 @@ public final class BlockImport implements AutoCloseable {
         .sum();
   }
 
+  public long minMs() {
+    return foreign.meta().minMs();
+  }
+
   public long endMs() {
     return foreign.endMs();
   }

@@ -1,9 +1,13 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.read.Consistency;
+import io.rafttsdb.node.read.ShardHistories;
 import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BlockImport;
@@ -14,6 +18,8 @@ import io.rafttsdb.storage.api.BackgroundWork.Permit;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.manifest.Beginning;
+import io.rafttsdb.storage.manifest.ShardHistory;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,12 +60,18 @@ final class ShardImport {
   /** How long to wait for this node's copy of a block that another import has added meanwhile. */
   private static final Duration FETCH_LIMIT = Duration.ofMinutes(5);
 
-  private static final Duration FETCH_POLL = Duration.ofMillis(250);
+  /** How long to wait for a step of retention. Leaders look less often if there are more shards. */
+  private static final Duration STEP_LIMIT = Duration.ofSeconds(10);
+
+  private static final Duration STEP_LIMIT_PER_SHARD = Duration.ofSeconds(1);
+
+  private static final Duration POLL = Duration.ofMillis(250);
 
   private final PeerClient peers;
   private final ShardCommands commands;
   private final Stager stager;
   private final ClusterRoom room;
+  private final ShardHistories histories;
   private final InstantSource clock;
 
   /** One block at a time, whichever node was asked for it, which bounds the memory. */
@@ -82,6 +94,7 @@ final class ShardImport {
     this.commands = commands;
     this.stager = stager;
     this.room = room;
+    this.histories = new ShardHistories(commands.table(), peers.transport());
     this.clock = clock;
   }
 
@@ -115,6 +128,7 @@ final class ShardImport {
       if (ThanosMeta.read(directory).fillsOnlyGaps()) {
         foreign.fillOnlyGaps();
       }
+      awaitRetention(foreign.shards().stream().map(shards::get).toList(), foreign.minMs());
       Map<HeldShard, Staged> stagedByShard = stage(shards, foreign, checks.checksSize());
       enter(stagedByShard, foreign);
       BlockMajority majority = new BlockMajority(peers, stager);
@@ -130,6 +144,56 @@ final class ShardImport {
     } finally {
       turn.release();
     }
+  }
+
+  /**
+   * Waits until the shards have taken the steps of retention that others took. Such a step may date
+   * from a lower limit, and would delete the samples that the import adds or finds.
+   */
+  private void awaitRetention(List<HeldShard> shards, long minMs)
+      throws BackupFailure, InterruptedException {
+    int shardCount = commands.table().shardCount();
+    if (shardCount == 1 || shards.isEmpty()) {
+      return;
+    }
+    Deadline deadline =
+        Deadline.after(STEP_LIMIT.plus(STEP_LIMIT_PER_SHARD.multipliedBy(shardCount)));
+    for (Optional<String> why = whyRetentionMayDelete(shards, minMs);
+        why.isPresent();
+        why = whyRetentionMayDelete(shards, minMs)) {
+      if (deadline.isOver()) {
+        throw new BackupFailure(
+            Kind.NOT_NOW, why.get() + "; try again once `raft-tsdb status` shows no problem");
+      }
+      Pause.of(POLL);
+    }
+  }
+
+  private Optional<String> whyRetentionMayDelete(List<HeldShard> shards, long minMs)
+      throws BackupFailure, InterruptedException {
+    ShardMap map = commands.table().current();
+    List<ShardHistory> all;
+    try {
+      all = histories.survey(map, Consistency.LINEARIZABLE);
+    } catch (ApiError e) {
+      all = List.of();
+    }
+    List<Beginning.Step> steps =
+        Beginning.stepsOfAny(all.stream().map(ShardHistory::beginning).toList());
+    for (HeldShard shard : shards) {
+      if (shard.isSealed()) {
+        throw BackupFailure.beingSplit(shard.number()); // it takes no more steps
+      }
+      if (shard.replica().storage().beginning().dueUpToMs(steps) > minMs) {
+        return Optional.of(
+            "shard "
+                + shard.number()
+                + " has yet to take a step of retention that would delete these samples");
+      }
+    }
+    return all.size() < map.routes().shards().size()
+        ? Optional.of("not all shards answer, so it is unknown what the retention has to delete")
+        : Optional.empty();
   }
 
   /** All shards write their pieces before any commits one, so a bad block leaves nothing. */
@@ -273,7 +337,7 @@ final class ShardImport {
     List<Ulid> lost = foreign.notCompared(position);
     Deadline deadline = Deadline.after(FETCH_LIMIT);
     while (!lost.containsAll(foreign.unreadable(position)) && !deadline.isOver()) {
-      Pause.of(FETCH_POLL);
+      Pause.of(POLL);
       shard.catchUp(); // fails if the replica has stopped
     }
     Staged recounted = foreign.recount(position, staged);

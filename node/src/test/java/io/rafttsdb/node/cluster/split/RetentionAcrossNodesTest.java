@@ -11,13 +11,20 @@ import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ClusterRetention;
 import io.rafttsdb.storage.manifest.ShardHistory;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.Slow;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
@@ -78,18 +85,52 @@ final class RetentionAcrossNodesTest {
       awaitBeginning(nodes, 6);
 
       long beginningMs = startMs + 8 * HOUR_MS;
-      stepInOneShard(nodes, beginningMs);
+      // The other shard does not follow, as if it had a split vote.
+      IntStream.range(0, NODES).forEach(nodes::stopRetention);
+      List<Integer> shards = nodes.shards(0).routes().shards();
+      step(nodes, shards.getFirst(), beginningMs);
       for (int node = 0; node < NODES; node++) { // with either shard, or both
         assertThat(backUp(nodes, node).shards())
             .extracting(shard -> shard.blocks().getFirst().minMs())
             .containsExactly(beginningMs, beginningMs);
       }
+
+      int late = shards.getLast();
+      assertThat(importInto(nodes, late, beginningMs, directory).statusCode()).isEqualTo(200);
+      long olderMs = beginningMs - HOUR_MS;
+      HttpResponse<String> early = importInto(nodes, late, olderMs, directory);
+      assertThat(early.statusCode()).as(early.body()).isEqualTo(503);
+      assertThat(early.body()).contains("shard " + late, "retention");
+      step(nodes, late, beginningMs);
+      assertThat(importInto(nodes, late, olderMs, directory).statusCode()).isEqualTo(200);
+      assertThat(nodes.get(0, "/api/v1/query?query=imported&time=" + olderMs / 1000).body())
+          .contains("\"7\"]");
     }
   }
 
-  /** The other shard never follows, as if it had a split vote. */
-  private static void stepInOneShard(NodesInProcess nodes, long beginningMs) {
-    IntStream.range(0, NODES).forEach(nodes::stopRetention);
+  /** Imports one sample, so that no other shard gets a part. */
+  private static HttpResponse<String> importInto(
+      NodesInProcess nodes, int shard, long timeMs, Path directory) throws Exception {
+    Labels series =
+        IntStream.range(0, SERIES)
+            .mapToObj(id -> Labels.of("__name__", "imported", "id", "" + id))
+            .filter(labels -> nodes.shards(0).routes().shardOf(labels) == shard)
+            .findFirst()
+            .orElseThrow();
+    Path source = Files.createTempDirectory(directory, "source");
+    try (Shard other = new Shard()) {
+      other.configure(new Settings(2 * HOUR_MS, 0));
+      SampleBatch.Builder batch = new SampleBatch.Builder();
+      var _ = other.append(batch.series(series).sample(timeMs, Double.doubleToLongBits(7)).build());
+      other.publish(0);
+      try (ShardSnapshot snapshot = other.snapshot()) {
+        var _ = snapshot.writeBlocks(source, new Ulid(1, timeMs));
+      }
+    }
+    return nodes.post(0, "/api/v1/admin/tsdb/import?dir=" + source, new byte[0]);
+  }
+
+  private static void step(NodesInProcess nodes, int shard, long beginningMs) {
     var step = new Beginning.Step(100, beginningMs);
     var ahead =
         new ShardHistory(
@@ -100,12 +141,11 @@ final class RetentionAcrossNodesTest {
             Long.MIN_VALUE,
             List.of());
     var plan = new ClusterRetention(List.of(ahead), 2 * HOUR_MS, OptionalLong.empty());
-    int first = nodes.shards(0).routes().shards().getFirst();
     await()
         .atMost(LIMIT)
         .until(() -> {
           for (int each = 0; each < NODES; each++) {
-            ShardReplica replica = nodes.shards(each).replica(first).orElse(null);
+            ShardReplica replica = nodes.shards(each).replica(shard).orElse(null);
             if (replica != null && replica.isLeader()) {
               replica.retention().carryOut(plan);
               return replica.storage().manifest().beginning().atMs() == beginningMs;
