@@ -89,11 +89,17 @@ public final class Proposals {
         : propose(freeze);
   }
 
-  /** Adds an external block that a majority has on disk. */
+  /**
+   * Adds an external block that a majority has on disk. If samples in order could still hide its
+   * values, this blocks at the {@link ImportGate}.
+   */
   public CompletableFuture<CommandResult> importBlock(BackupBlock block) {
-    return propose(
+    LogCommand entry =
         new LogCommand.ImportBlock(
-            block.ulid(), block.minMs(), block.endMs(), block.facts(), block.encoding()));
+            block.ulid(), block.minMs(), block.endMs(), block.facts(), block.encoding());
+    return block.endMs() > replica.storage().stats().minValidMs()
+        ? replica.importGate().alone(() -> propose(entry))
+        : propose(entry);
   }
 
   /** See {@link Shard#confirmImport}. */

@@ -95,6 +95,7 @@ public final class ShardReplica {
   private final RaftGroupClient raft;
   private final RaftGroupAdmin membership;
   private final WriteBatcher batcher;
+  private final ImportGate importGate = new ImportGate(this::whyNotWriting, this::readyTerm);
   private final ReadBarrier barrier;
   private final ReplicaMaintenance maintenance;
   private final StallDetector stallDetector;
@@ -454,6 +455,17 @@ public final class ShardReplica {
   /** What this replica has applied. Call {@link #awaitReadable} first for a linearizable read. */
   public ShardReader storage() {
     return storage;
+  }
+
+  /** For all who compare samples with the blocks before they append them. */
+  public ImportGate importGate() {
+    return importGate;
+  }
+
+  /** The term is read first, so that it is never newer than the one that was found ready. */
+  private long readyTerm() {
+    long term = raft.division().getInfo().getCurrentTerm();
+    return raft.isReadyLeader() ? term : ImportGate.NO_TERM;
   }
 
   public Proposals proposals() {

@@ -294,6 +294,7 @@ final class ShardImport {
               BlockStaging.of(
                   shard, piece.ulid(), node -> stager.stage(node, shard.replica(), piece));
           staging.awaitMajority();
+          copyToLeader(shard.replica(), piece);
           unproposed.remove(piece);
           commands.run(shard.replica(), CommandEndpoints.ENTER, piece);
           // The voters may have changed just before the entry. This also waits until the entry is
@@ -304,6 +305,21 @@ final class ShardImport {
       }
     } finally {
       unproposed.forEach(foreign::release);
+    }
+  }
+
+  /** The leader compares current samples with the piece, and refuses them while it lacks it. */
+  private void copyToLeader(ShardReplica shard, BackupBlock piece) throws InterruptedException {
+    Member leader = shard.leader();
+    if (leader == null
+        || shard.isLeader()
+        || piece.endMs() <= shard.storage().stats().minValidMs()) {
+      return;
+    }
+    try {
+      stager.stage(leader, shard, piece);
+    } catch (IOException e) {
+      log.info("the leader will fetch block {} after its entry: {}", piece.ulid(), e.getMessage());
     }
   }
 

@@ -12,6 +12,7 @@ import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.raft.ImportGate;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ShardReplica;
@@ -97,18 +98,18 @@ final class LogAppender {
   /**
    * One attempt to append a slice. Its refusals count only if the append succeeds.
    *
-   * @param overImports see {@link ShardReader#inOrderOverImports}
+   * @param mayCopy whether its memory suffices for a copy without the conflicts with imports
    */
   private record Attempt(
       RequestBody.Slice slice,
-      BitSet overImports,
+      boolean mayCopy,
       Refusals refusals,
       WriteBudget budget,
       Reservation series,
       Held late) {
 
     Attempt holding(Held room) {
-      return new Attempt(slice, overImports, refusals, budget, series, room);
+      return new Attempt(slice, mayCopy, refusals, budget, series, room);
     }
 
     void notePositions(AppendResult.Applied judged) {
@@ -341,14 +342,14 @@ final class LogAppender {
     try {
       RequestBody.Slice slice =
           decode(write, place, naming, refusals, new Allowance(budget, series::admit));
-      BitSet overImports =
-          write.replica.storage().inOrderOverImports(slice.batch(), clock.millis());
-      if (!overImports.isEmpty()) {
+      boolean mayCopy =
+          !write.replica.storage().inOrderOverImports(slice.batch(), clock.millis()).isEmpty();
+      if (mayCopy) {
         // For a copy without the conflicts. Only here can the request still wait for memory.
         budget.charge((long) SliceCost.MEMORY_PER_LOG_BYTE * slice.bytes());
       }
       budget.keepUsedPlus(0);
-      return new Attempt(slice, overImports, refusals, budget, series, Held.NOTHING);
+      return new Attempt(slice, mayCopy, refusals, budget, series, Held.NOTHING);
     } catch (BadRequest | TimeoutException | InterruptedException | RuntimeException | Error e) {
       series.giveBackAdmission();
       series.close();
@@ -412,18 +413,15 @@ final class LogAppender {
       return NOTHING_APPENDED;
     }
     CompletableFuture<AppendResult> result = null;
-    try {
+    try (ImportGate.Pass pass = write.replica.importGate().enter(write.deadlineNanos)) {
       Optional<Ulid> missing = write.replica.storage().missingBlockFor(batch);
       if (missing.isPresent()) {
         throw unreadable(missing.get());
       }
       BitSet conflicts = conflictsWithImports(attempt, write);
       SampleBatch kept = conflicts.isEmpty() ? batch : batch.without(conflicts);
-      result =
-          write.replica.append(
-              kept,
-              isOfBacklog(batch) ? Urgency.AT_ONCE : write.body.urgency(),
-              write.deadlineNanos);
+      Urgency urgency = isOfBacklog(batch) ? Urgency.AT_ONCE : write.body.urgency();
+      result = pass.append(() -> write.replica.append(kept, urgency, write.deadlineNanos));
       AppendResult outcome = await(result, write);
       if (outcome instanceof AppendResult.Applied applied && !applied.unordered().isEmpty()) {
         outcome = comparedWithEarlierValues(applied, kept, write);
@@ -455,10 +453,17 @@ final class LogAppender {
   private BitSet conflictsWithImports(Attempt attempt, Write write)
       throws BadRequest, TimeoutException, InterruptedException {
     ShardReader storage = write.replica.storage();
-    BitSet samples = attempt.overImports;
-    return samples.isEmpty()
-        ? samples
-        : compare(write, budget -> storage.conflictsAmong(attempt.slice.batch(), samples, budget));
+    SampleBatch batch = attempt.slice.batch();
+    BitSet samples = storage.inOrderOverImports(batch, clock.millis());
+    if (samples.isEmpty()) {
+      return samples;
+    }
+    BitSet conflicts = compare(write, budget -> storage.conflictsAmong(batch, samples, budget));
+    if (!conflicts.isEmpty() && !attempt.mayCopy) {
+      throw new TimeoutException(
+          "an import has just added other values for samples of this request; retry it");
+    }
+    return conflicts;
   }
 
   /** A sample is acknowledged only if no block has another value for its time. */

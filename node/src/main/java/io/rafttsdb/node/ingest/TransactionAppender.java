@@ -7,6 +7,7 @@ import io.rafttsdb.node.admission.LateRoom.Held;
 import io.rafttsdb.node.shard.ClusterStore.Proposal;
 import io.rafttsdb.node.shard.ClusterStore.Proposer;
 import io.rafttsdb.node.shard.RecordedRows;
+import io.rafttsdb.raft.ImportGate.Pass;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AgeLimit;
@@ -17,27 +18,43 @@ import io.rafttsdb.storage.api.Transaction.Outcome;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.BitSet;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 
 /**
  * Appends transactions on their shard's leader. The new series that rules record hold room in the
- * Head until their entry is applied or has failed. Those without room, and samples that are too
- * old, are left out, so that the alerts and the other samples are still stored. Late samples
- * without room fail the transaction, since a retry will find some. Thread-safe.
+ * Head until their entry is applied or has failed. Those without room, samples that are too old,
+ * and those that might hide an imported value are left out, so that the alerts and the other
+ * samples are still stored. Late samples without room fail the transaction, since a retry will find
+ * some. Thread-safe.
  */
 public record TransactionAppender(HeadGauge head, InstantSource clock) implements Proposer {
 
+  /** Longer than an import holds the gate of a shard that can commit. */
+  private static final Duration GATE_WAIT = Duration.ofSeconds(5);
+
   @Override
-  public Proposal propose(ShardReplica leader, Transaction transaction) throws TimeoutException {
+  public Proposal propose(ShardReplica leader, Transaction transaction)
+      throws TimeoutException, InterruptedException {
     SampleBatch all = transaction.samples();
     if (all == null) {
-      return new Proposal(leader.proposals().commit(transaction), 0, 0);
+      return new Proposal(leader.proposals().commit(transaction), 0, 0, 0);
     }
+    try (Pass pass = leader.importGate().enter(System.nanoTime() + GATE_WAIT.toNanos())) {
+      return propose(leader, transaction, all, pass);
+    }
+  }
+
+  private Proposal propose(ShardReplica leader, Transaction transaction, SampleBatch all, Pass pass)
+      throws TimeoutException {
     SampleBatch samples = withinAgeLimit(all, leader.storage());
-    SampleBatch fresh = withoutConflicts(samples, leader.storage());
+    BitSet overImports = leader.storage().inOrderOverImports(samples, clock.millis());
+    Optional<BitSet> conflicts = conflictsAmong(samples, overImports, leader.storage());
+    SampleBatch fresh = withoutRowsOf(conflicts.orElse(overImports), samples);
     long lateBeforeMs = LateRoom.lateBeforeMs(leader.storage());
     Held late =
         head.late()
@@ -51,19 +68,16 @@ public record TransactionAppender(HeadGauge head, InstantSource clock) implement
         };
     try {
       SampleBatch kept = admitted(fresh, lateBeforeMs, leader.storage(), room);
-      CompletableFuture<Outcome> outcome =
-          leader
-              .proposals()
-              .commit(
-                  new Transaction(
-                      transaction.conditions(),
-                      transaction.changes(),
-                      kept.isEmpty() ? null : kept));
+      Transaction rest =
+          new Transaction(
+              transaction.conditions(), transaction.changes(), kept.isEmpty() ? null : kept);
+      CompletableFuture<Outcome> outcome = pass.append(() -> leader.proposals().commit(rest));
       var _ = outcome.whenComplete((_, _) -> release.run());
       return new Proposal(
           outcome,
           fresh.sampleCount() - kept.sampleCount(),
-          all.sampleCount() - samples.sampleCount());
+          all.sampleCount() - samples.sampleCount(),
+          conflicts.isPresent() ? 0 : samples.sampleCount() - fresh.sampleCount());
     } catch (RuntimeException e) {
       release.run();
       throw e;
@@ -86,26 +100,31 @@ public record TransactionAppender(HeadGauge head, InstantSource clock) implement
   }
 
   /**
-   * An imported or restored value stays, as it does against a write. The size of a transaction
-   * limits the memory, since only its series are read, a few hundred at a time.
+   * Empty if a block can't be read. The size of a transaction limits the memory, since only its
+   * series are read, a few hundred at a time.
    */
-  private SampleBatch withoutConflicts(SampleBatch samples, ShardReader storage) {
-    BitSet overImports = storage.inOrderOverImports(samples, clock.millis());
-    if (overImports.isEmpty()) {
-      return samples;
-    }
-    BitSet conflicts;
+  private static Optional<BitSet> conflictsAmong(
+      SampleBatch samples, BitSet overImports, ShardReader storage) {
     try {
-      conflicts = storage.conflictsAmong(samples, overImports, RequestBudget.UNLIMITED);
+      return Optional.of(
+          overImports.isEmpty()
+              ? overImports
+              : storage.conflictsAmong(samples, overImports, RequestBudget.UNLIMITED));
     } catch (QueryFailure _) {
       // Alerts are sent only after their transaction, and must not wait for a block.
+      return Optional.empty();
+    }
+  }
+
+  private static SampleBatch withoutRowsOf(BitSet leftOut, SampleBatch samples) {
+    if (leftOut.isEmpty()) {
       return samples;
     }
     BitSet rows = new BitSet();
     for (int row = 0; row < samples.rowCount(); row++) {
-      rows.set(row, conflicts.get(samples.sampleStart(row), samples.sampleEnd(row)).isEmpty());
+      rows.set(row, leftOut.get(samples.sampleStart(row), samples.sampleEnd(row)).isEmpty());
     }
-    return conflicts.isEmpty() ? samples : only(rows, samples);
+    return only(rows, samples);
   }
 
   private static long lateBytes(SampleBatch samples, long lateBeforeMs, ShardReader storage) {

@@ -60,6 +60,9 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
   private static final String HEAD_FULL =
       "the Head has no room for new series (storage.head-bytes-max)";
 
+  private static final String NOT_COMPARED =
+      "the leader can't read an imported block of their time (backfill them once it can)";
+
   private static final String TOO_LARGE =
       "a log entry may have at most " + ShardReplica.COMMAND_BYTES_MAX + " bytes";
 
@@ -70,11 +73,12 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
   @FunctionalInterface
   public interface Proposer {
     /** Throws if nothing was appended, and a later attempt may succeed. */
-    Proposal propose(ShardReplica leader, Transaction transaction) throws TimeoutException;
+    Proposal propose(ShardReplica leader, Transaction transaction)
+        throws TimeoutException, InterruptedException;
   }
 
   /** With the numbers of the samples that were left out of the entry. */
-  public record Proposal(Future<Outcome> outcome, int withoutRoom, int tooOld) {}
+  public record Proposal(Future<Outcome> outcome, int withoutRoom, int tooOld, int notCompared) {}
 
   public void register(Router.Builder router) {
     COMMIT.register(router, this::answer);
@@ -213,13 +217,16 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
   }
 
   private static HttpReply taken(Proposal proposal, @Nullable AppendResult samples) {
-    long refused = (long) proposal.withoutRoom + proposal.tooOld;
+    long refused = (long) proposal.withoutRoom + proposal.tooOld + proposal.notCompared;
     Set<String> reasons = new TreeSet<>();
     if (proposal.withoutRoom > 0) {
       reasons.add(HEAD_FULL);
     }
     if (proposal.tooOld > 0) {
       reasons.add(AppendResult.Reason.OUT_OF_BOUNDS.words());
+    }
+    if (proposal.notCompared > 0) {
+      reasons.add(NOT_COMPARED);
     }
     if (samples instanceof AppendResult.Applied judged) {
       refused += judged.refusedCount();

@@ -9,6 +9,7 @@ import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.ShardSnapshot;
@@ -19,6 +20,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.Slow;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -27,6 +29,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -129,6 +132,35 @@ final class ImportBesideWritesTest {
     assertThat(shard.replica().files().importedInto(id, shard.piece())).isNotEmpty();
   }
 
+  @Test
+  void theLeaderHasABlockOfThePresentBeforeItsEntry() throws Exception {
+    int leader = nodes.leader();
+    int importer = follower();
+    ShardReplica leading = shardOn(leader).replica();
+    AtomicBoolean isFirstCopy = new AtomicBoolean(true);
+    CountDownLatch failed = new CountDownLatch(1);
+    AtomicBoolean wasInTime = new AtomicBoolean();
+    ShardCommands commands = commandsOn(importer);
+    // The other two nodes are the majority.
+    ShardImport.Stager stager =
+        (voter, replica, piece) -> {
+          boolean isLeader = voter.id().equals(leading.self().id());
+          if (isLeader && isFirstCopy.getAndSet(false)) {
+            failed.countDown();
+            throw new IOException("busy");
+          }
+          failed.await();
+          commands.stage(voter, replica, piece);
+          if (isLeader) {
+            wasInTime.set(leading.storage().manifest().part(piece.ulid()).isEmpty());
+          }
+        };
+
+    var _ = run(importer, block("present", NOW_MS - 20_000, 1), stager);
+
+    assertThat(wasInTime).isTrue();
+  }
+
   private static int follower() throws Exception {
     return (nodes.leader() + 1) % NODES;
   }
@@ -175,12 +207,28 @@ final class ImportBesideWritesTest {
     return HeldShard.of(nodes.shards(node), 0).orElseThrow();
   }
 
-  /** The step runs after the comparison, if there is a piece, and before its entry. */
-  private static Imports.Done importOn(int node, Path block, Step meanwhile) throws Exception {
+  private static ShardCommands commandsOn(int node) {
     ShardTable table = new ShardTable();
     table.running(nodes.shards(node).localReplicas(), 1);
-    PeerClient peers = new PeerClient(transport);
-    ShardCommands commands = new ShardCommands(table, peers);
+    return new ShardCommands(table, new PeerClient(transport));
+  }
+
+  private static Imports.Done run(int node, Path block, ShardImport.Stager stager)
+      throws Exception {
+    ShardCommands commands = commandsOn(node);
+    return new ShardImport(
+            commands.peers(), commands, stager, OptionalLong::empty, InstantSource.system())
+        .run(
+            List.of(shardOn(node)),
+            Ulid.parse("" + block.getFileName()),
+            block,
+            BlockLabels.NONE,
+            new Imports.Checks(false, false));
+  }
+
+  /** The step runs after the comparison, if there is a piece, and before its entry. */
+  private static Imports.Done importOn(int node, Path block, Step meanwhile) throws Exception {
+    ShardCommands commands = commandsOn(node);
     CountDownLatch compared = new CountDownLatch(1);
     CountDownLatch mayGoOn = new CountDownLatch(1);
     ShardImport.Stager stager =
@@ -189,17 +237,7 @@ final class ImportBesideWritesTest {
           mayGoOn.await();
           commands.stage(voter, replica, piece);
         };
-    ShardImport work =
-        new ShardImport(peers, commands, stager, OptionalLong::empty, InstantSource.system());
-    Ulid name = Ulid.parse("" + block.getFileName());
-    FutureTask<Imports.Done> importing =
-        new FutureTask<>(() ->
-            work.run(
-                List.of(shardOn(node)),
-                name,
-                block,
-                BlockLabels.NONE,
-                new Imports.Checks(false, false)));
+    FutureTask<Imports.Done> importing = new FutureTask<>(() -> run(node, block, stager));
     Thread.ofPlatform().daemon().start(importing);
     try {
       await().atMost(LIMIT).until(() -> compared.getCount() == 0 || importing.isDone());

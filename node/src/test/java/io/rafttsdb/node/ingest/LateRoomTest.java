@@ -4,16 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeapPlan;
 import io.rafttsdb.node.admission.LateRoom;
 import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.ha.HaFilter;
+import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.LateStats;
 import io.rafttsdb.storage.api.Settings;
@@ -33,6 +39,8 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -46,6 +54,7 @@ final class LateRoomTest {
 
   private static final long LIMIT_BYTES = 16 << 20;
   private static final int SERIES = 2_000;
+  private static final Labels RECORDED = Labels.of("__name__", "recorded");
 
   private final long nowMs = System.currentTimeMillis() / 1000 * 1000;
   private final long lateMs = (nowMs - Duration.ofDays(1).toMillis()) / 1000 * 1000;
@@ -170,7 +179,7 @@ final class LateRoomTest {
 
   @Test
   void aRuleDoesNotReplaceAnImportedValue() throws Exception {
-    importValueAtPresent(Labels.of("__name__", "recorded"));
+    importValueAtPresent(RECORDED);
     HeadGauge head = new HeadGauge(() -> List.of(replica), LIMIT_BYTES, System::nanoTime);
     TransactionAppender rules = new TransactionAppender(head, InstantSource.system());
 
@@ -181,8 +190,8 @@ final class LateRoomTest {
   }
 
   @Test
-  void anUnreadableImportHoldsUpNoRule() throws Exception {
-    importValueAtPresent(Labels.of("__name__", "recorded"));
+  void anUnreadableImportHoldsUpNoRuleAndYieldsToNone() throws Exception {
+    importValueAtPresent(RECORDED);
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.filter(each -> each.endsWith("chunks/000001")).toList()) {
         Files.write(file, new byte[(int) Files.size(file)], StandardOpenOption.WRITE);
@@ -190,15 +199,134 @@ final class LateRoomTest {
     }
     HeadGauge head = new HeadGauge(() -> List.of(replica), LIMIT_BYTES, System::nanoTime);
     TransactionAppender rules = new TransactionAppender(head, InstantSource.system());
+    Transaction withAlerts =
+        new Transaction(
+            List.of(), List.of(new Transaction.Change("alerts", "1")), recorded(nowMs).samples());
 
-    assertThat(rules.propose(replica, recorded(nowMs)).outcome())
-        .succeedsWithin(NodesInProcess.LIMIT);
+    try (PeerTransport peers = new PeerTransport(null)) {
+      ClusterStore store = new ClusterStore(table(), peers, rules);
+      ClusterStore.Committed covered = store.commit(withAlerts);
+
+      assertThat(store.applied("alerts")).hasSize(1);
+      assertThat(replica.storage().refOf(RECORDED)).isEqualTo(SampleBatch.NO_REF);
+      assertThat(covered.refusedSamples()).isOne();
+      assertThat(covered.reasons()).singleElement().asString().contains("imported block");
+      assertThat(store.commit(recorded(nowMs - 1000)).refusedSamples()).isZero();
+      assertThat(store.commit(recorded(nowMs + 1000)).refusedSamples()).isZero();
+    }
+  }
+
+  @Test
+  void aWriteUnderWayPrecedesAnImportOrIsRefused() throws Exception {
+    HeadGauge head = new HeadGauge(() -> List.of(replica), 100 * LIMIT_BYTES, System::nanoTime);
+    // The entry is proposed at one look of the appender at the clock after the other.
+    for (int look = 1; ; look++) {
+      String metric = "raced_" + look;
+      try (RacingImport racing = new RacingImport(Labels.of("__name__", metric, "id", "0-0"))) {
+        AtomicInteger looksLeft = new AtomicInteger(look);
+        InstantSource clock =
+            () -> {
+              if (looksLeft.decrementAndGet() == 0) {
+                racing.propose();
+              }
+              return Instant.ofEpochMilli(nowMs);
+            };
+        LogAppender appender =
+            new LogAppender(
+                table(),
+                clock,
+                head,
+                new WriteMemory(new HeapPlan(256 << 20, LIMIT_BYTES)),
+                decoders());
+        RequestBody body = RequestBody.snappy(many(metric, 0, nowMs).body());
+        long deadlineNanos = System.nanoTime() + NodesInProcess.LIMIT.toNanos();
+        WriteReply reply;
+        try {
+          reply = appender.store(replica, body, deadlineNanos);
+        } catch (TimeoutException _) {
+          reply = appender.store(replica, body, deadlineNanos);
+        }
+        if (looksLeft.get() > 0) {
+          assertThat(look).isGreaterThan(2);
+          return;
+        }
+        assertThat(reply.http().status()).as(metric).isEqualTo(racing.hasEntered ? 400 : 204);
+        racing.assertFirstValueStays(metric + "%7Bid=%220-0%22%7D", 1);
+      }
+    }
+  }
+
+  @Test
+  void aRuleUnderWayPrecedesAnImport() throws Exception {
+    try (RacingImport racing = new RacingImport(RECORDED)) {
+      AtomicInteger looksLeft = new AtomicInteger(-1);
+      // The room for a new series is looked up after the comparison with the blocks.
+      Supplier<List<ShardReplica>> replicas =
+          () -> {
+            if (looksLeft.decrementAndGet() == 0) {
+              racing.propose();
+            }
+            return List.of(replica);
+          };
+      HeadGauge head = new HeadGauge(replicas, LIMIT_BYTES, System::nanoTime);
+      TransactionAppender rules = new TransactionAppender(head, InstantSource.system());
+      looksLeft.set(1);
+
+      var _ = rules.propose(replica, recorded(nowMs)).outcome().get();
+
+      assertThat(looksLeft.get()).isNotPositive();
+      racing.assertFirstValueStays("recorded", 0);
+    }
+  }
+
+  /** An import of the value 7 at present that lacks only its entry. */
+  private final class RacingImport implements AutoCloseable {
+    private final BlockImport begun;
+    private final BlockImport.Staged staged;
+    private boolean hasEntered;
+
+    RacingImport(Labels labels) throws Exception {
+      begun =
+          ShardFiles.beginImport(
+              blockAtPresent(labels), BlockLabels.NONE, List.of(replica.files()));
+      staged = begun.stage(0, replica::newUlid);
+    }
+
+    void propose() {
+      hasEntered =
+          replica
+              .proposals()
+              .importBlock(staged.pieces().getFirst())
+              .handle((result, _) -> result instanceof CommandResult.Done)
+              .join();
+    }
+
+    /** If the entry had to give way, it is repeated, and the import reports the conflict. */
+    void assertFirstValueStays(String selector, int written) throws Exception {
+      boolean wasFirst = hasEntered;
+      propose();
+      assertThat(hasEntered).isTrue();
+      assertThat(query(selector, nowMs)).contains("\"" + (wasFirst ? 7 : written) + "\"]");
+      assertThat(wasFirst || begun.isOvertaken(0, staged)).isTrue();
+      assertThat(begun.recount(0, staged).conflicts()).isEqualTo(wasFirst ? 0 : 1);
+    }
+
+    @Override
+    public void close() {
+      begun.close();
+    }
+  }
+
+  private void importValueAtPresent(Labels labels) throws Exception {
+    var answer =
+        nodes.post(0, "/api/v1/admin/tsdb/import?dir=" + blockAtPresent(labels), new byte[0]);
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
   }
 
   /** The value is 7. */
-  private void importValueAtPresent(Labels labels) throws Exception {
+  private Path blockAtPresent(Labels labels) throws Exception {
     Ulid name = replica.newUlid();
-    Path source = Files.createDirectory(directory.resolve("source"));
+    Path source = Files.createDirectories(directory.resolve("source"));
     try (Shard other = new Shard()) {
       other.configure(new Settings(Duration.ofHours(2).toMillis(), 0));
       SampleBatch.Builder batch = new SampleBatch.Builder();
@@ -208,17 +336,27 @@ final class LateRoomTest {
         var _ = snapshot.writeBlocks(source, name);
       }
     }
-    var answer = nodes.post(0, "/api/v1/admin/tsdb/import?dir=" + source, new byte[0]);
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+    return source.resolve(name.toString());
+  }
+
+  private ShardTable table() {
+    ShardTable table = new ShardTable();
+    table.running(List.of(replica));
+    return table;
+  }
+
+  private static BlockingQueue<RequestDecoder> decoders() {
+    BlockingQueue<RequestDecoder> decoders = new ArrayBlockingQueue<>(1);
+    HaFilter filter = new HaFilter(new HaActivity(System::nanoTime));
+    decoders.add(new RequestDecoder(new SeriesCache(), filter, new SeriesClaims()));
+    return decoders;
   }
 
   /** Other writes take all memory for decoding once the request is decoded. */
   private WriteReply storeInAFullPool(RawRequest request) throws Exception {
     long deadlineNanos = System.nanoTime() + NodesInProcess.LIMIT.toNanos();
     WriteMemory memory = new WriteMemory(new HeapPlan(64 << 20, LIMIT_BYTES));
-    BlockingQueue<RequestDecoder> decoders = new ArrayBlockingQueue<>(1);
-    HaFilter filter = new HaFilter(new HaActivity(System::nanoTime));
-    decoders.add(new RequestDecoder(new SeriesCache(), filter, new SeriesClaims()));
+    BlockingQueue<RequestDecoder> decoders = decoders();
     WriteBudget others = memory.forSlice(deadlineNanos);
     // The appender looks at the clock between decoding and appending.
     InstantSource clock =
@@ -229,12 +367,10 @@ final class LateRoomTest {
           }
           return Instant.ofEpochMilli(nowMs);
         };
-    ShardTable table = new ShardTable();
-    table.running(List.of(replica));
     HeadGauge head = new HeadGauge(() -> List.of(replica), 100 * LIMIT_BYTES, System::nanoTime);
 
     WriteReply reply =
-        new LogAppender(table, clock, head, memory, decoders)
+        new LogAppender(table(), clock, head, memory, decoders)
             .store(replica, RequestBody.snappy(request.body()), deadlineNanos);
 
     assertThat(others.used()).isPositive();
@@ -243,7 +379,7 @@ final class LateRoomTest {
 
   private static Transaction recorded(long timestampMs) {
     SampleBatch.Builder batch = new SampleBatch.Builder();
-    batch.series(Labels.of("__name__", "recorded")).sample(timestampMs, 0);
+    batch.series(RECORDED).sample(timestampMs, 0);
     return new Transaction(List.of(), List.of(), batch.build());
   }
 

@@ -64,7 +64,7 @@ final class RuleMemoryTest {
     ShardTable table = new ShardTable();
     table.running(List.of(nodes.replica(0).orElseThrow()));
     Proposer proposer =
-        (leader, transaction) -> new Proposal(leader.proposals().commit(transaction), 0, 0);
+        (leader, transaction) -> new Proposal(leader.proposals().commit(transaction), 0, 0, 0);
     ClusterStore store = new ClusterStore(table, peers, proposer);
     RuleStore smallHeap = new RuleStore(store, 1);
     RuleGroup shorter = RuleFile.parseGroup("{name: g, rules: [{record: a, expr: vector(1)}]}");
