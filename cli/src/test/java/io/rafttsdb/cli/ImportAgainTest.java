@@ -140,6 +140,24 @@ final class ImportAgainTest {
   }
 
   @Test
+  void aWriteThatFindsABlockDamagedIsAnEarlierValueOnceThatIsDropped() throws Exception {
+    String file = cluster.file(List.of(line("m", 0, 1)));
+    cluster.ran("import", file);
+    cluster.write("current", 1);
+    String block = cluster.blocks().getFirst().ulid();
+    cluster.damage(0, block);
+    assertThat(write(line("m", 0, 2)).statusCode()).isEqualTo(503);
+    cluster.ran("drop-block", block, "--accept-loss");
+
+    assertThat(cluster.values("m")).containsExactly("2");
+    assertThat(cluster.failed("import", file)).contains("1 conflicting");
+
+    post("delete_series?match%5B%5D=m");
+    assertThat(cluster.ran("import", file)).contains("1 imported");
+    assertThat(cluster.values("m")).containsExactly("1");
+  }
+
+  @Test
   void anIncompleteBackupIsReported() throws Exception {
     cluster.ran("import", cluster.file(List.of(line("m", 0, 1), line("m", 64, 2))));
     String first = cluster.blocks().getFirst().ulid();
