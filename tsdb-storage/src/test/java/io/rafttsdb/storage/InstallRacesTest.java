@@ -93,10 +93,30 @@ final class InstallRacesTest {
       follower.parts.puller.fetch(ulid(1), facts.checksum(), facts.sizeBytes(), List.of(remote));
       follower.parts.puller.pull(ulid(1), facts, List.of(remote));
 
-      assertThatThrownBy(() -> follower.parts.puller.adopt(ulid(1), facts.checksum()))
+      follower.parts.puller.adopt(ulid(1), facts.checksum());
+      assertThatThrownBy(() -> follower.parts.puller.adopt(ulid(1), factsOf(ulid(2)).checksum()))
           .isInstanceOf(IOException.class);
 
       assertThat(follower.store.has(ulid(1))).isTrue();
+    }
+  }
+
+  @Test
+  void aBlockThatARepairHasFetchedMeanwhileIsNotDownloadedAgain() throws Exception {
+    try (BlockShard follower = shard("follower", 1)) {
+      RemoteShard other = new FaultySource().of("other", leader.tsdb().servedFiles());
+      FutureTask<Boolean> repair =
+          new FutureTask<>(() -> {
+            follower.parts.puller.pull(ulid(2), factsOf(ulid(2)), List.of(other));
+            return true;
+          });
+      source.delayFiles(repair::run);
+
+      follower.install(remote, List.of(remote));
+
+      assertThat(repair.get()).isTrue();
+      assertThat(follower.parts.puller.pulled.sum()).isEqualTo(2);
+      assertThat(follower.samples()).isEqualTo(leader.samples());
     }
   }
 

@@ -97,7 +97,7 @@ public final class BlockPuller {
     begin(ulid);
     try {
       // The entry of an import may arrive while this node is still fetching its block.
-      if (store.has(ulid) && checksumOf(store.directory().of(ulid)).equals(facts.checksum())) {
+      if (isInStore(ulid, facts.checksum())) {
         return;
       }
       if (!isFetchedOrReused(ulid, facts.checksum())) {
@@ -109,23 +109,45 @@ public final class BlockPuller {
     }
   }
 
-  /** Moves a fetched block into the store. */
-  public synchronized void adopt(Ulid ulid, Digest checksum) throws IOException {
-    if (!Files.exists(complete(ulid, checksum))) {
+  private boolean isInStore(Ulid ulid, Digest checksum) throws IOException {
+    try {
+      return store.has(ulid) && checksumOf(store.directory().of(ulid)).equals(checksum);
+    } catch (IOException e) {
+      if (Thread.currentThread().isInterrupted()) {
+        throw e;
+      }
+      LOG.warn("the local copy of block {} can't be read: {}", ulid, FailureText.of(e));
+      return false;
+    }
+  }
+
+  /** Moves a fetched block into the store, unless a {@link #pull} has put it there. */
+  public void adopt(Ulid ulid, Digest checksum) throws IOException {
+    if (!moveIntoStore(ulid, checksum) && !isInStore(ulid, checksum)) {
       throw new IOException("the download of block " + ulid + " was used or deleted meanwhile");
+    }
+  }
+
+  private synchronized boolean moveIntoStore(Ulid ulid, Digest checksum) throws IOException {
+    if (!Files.exists(complete(ulid, checksum))) {
+      return false;
     }
     if (store.has(ulid)) {
       store.quarantine(ulid, "replaced");
     }
     store.adopt(ulid, complete(ulid, checksum));
+    return true;
   }
 
-  /** Downloads, verifies and forces a block outside the store. The size excludes meta.json. */
+  /**
+   * Downloads, verifies and forces a block outside the store, unless the store has it by now. The
+   * size excludes meta.json.
+   */
   public void fetch(Ulid ulid, Digest checksum, long sizeBytes, List<RemoteShard> peers)
       throws IOException, InterruptedException {
     begin(ulid);
     try {
-      if (!isFetchedOrReused(ulid, checksum)) {
+      if (!isInStore(ulid, checksum) && !isFetchedOrReused(ulid, checksum)) {
         download(ulid, checksum, sizeBytes, peers);
       }
     } finally {
