@@ -77,9 +77,10 @@ final class BucketBackupTest {
     String url = "s3://tests/scheduled";
     Path disks = empty();
     List<String> samples;
+    String exemplars;
     try (ImportCluster old = new ImportCluster(disks, 4, s3.schedule(url, "10s"))) {
       old.ran("import", old.series("block", 30));
-      old.write("head", 30);
+      old.writeTraced("head", 30);
       old.nodes.startScaleOut("shards=2&replicas=3");
       old.nodes.awaitScaleOut();
       old.write("late", 30);
@@ -91,6 +92,7 @@ final class BucketBackupTest {
                   "groups: [{name: sums, rules: [{record: 'all:late', expr: sum(late)}]}]")
               .toString());
       samples = old.ran("export", ALL).lines().toList();
+      exemplars = old.exemplars("head");
       String later = Instant.now().plusSeconds(1).toString().replaceAll("[-:]", "");
       await()
           .atMost(NodesInProcess.LIMIT.multipliedBy(2))
@@ -116,6 +118,7 @@ final class BucketBackupTest {
           .containsExactlyInAnyOrderElementsOf(samples);
       assertThat(restored.nodes.get(0, "/config/v1/rules").body())
           .contains("shop", "all:late", "sum(late)");
+      assertThat(restored.exemplars("head")).contains("t29").isEqualTo(exemplars);
     }
   }
 

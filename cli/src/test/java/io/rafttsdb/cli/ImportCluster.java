@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.wire.Snappy;
+import io.rafttsdb.wire.WriteMessage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,6 +74,31 @@ final class ImportCluster implements AutoCloseable {
               nodes.post(0, "/api/v1/import/prometheus", body, "Content-Type", "text/plain");
           assertThat(answer.statusCode()).as(answer.body()).isEqualTo(204);
         });
+  }
+
+  /** Writes such samples with an exemplar each. */
+  void writeTraced(String metric, int count) throws Exception {
+    WriteMessage message = new WriteMessage();
+    long nowMs = System.currentTimeMillis();
+    for (int i = 0; i < count; i++) {
+      message.beginSeries();
+      message.label("__name__", metric);
+      message.label("i", "" + i);
+      message.sample(nowMs, Double.doubleToRawLongBits(i));
+      message.beginExemplar();
+      message.exemplarLabel("trace_id", "t" + i);
+      message.endExemplar(nowMs, Double.doubleToRawLongBits(i));
+      message.endSeries();
+    }
+    byte[] plain = message.build();
+    byte[] body = new Snappy().compress(plain, plain.length);
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() -> nodes.post(0, "/api/v1/write", body).statusCode() == 204);
+  }
+
+  String exemplars(String metric) throws Exception {
+    return nodes.get(asked, "/api/v1/query_exemplars?query=" + metric).body();
   }
 
   private static List<String> lines(String metric, int count, long timeMs) {

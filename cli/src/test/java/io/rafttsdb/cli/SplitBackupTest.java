@@ -1,5 +1,6 @@
 package io.rafttsdb.cli;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -64,7 +65,7 @@ final class SplitBackupTest {
     nodes = cluster.nodes;
     importedBefore = cluster.series("block", SERIES);
     cluster.ran("import", importedBefore);
-    cluster.write("head", SERIES);
+    cluster.writeTraced("head", SERIES);
     cluster.ran(
         "settings", "retention_time=90d", "retention_size=10GB", "external_url=http://example.org");
     nodes.holdSplit(List.of(1, 2));
@@ -128,6 +129,10 @@ final class SplitBackupTest {
                 .sum())
         .as("%s", backup)
         .isEqualTo(2 * SERIES);
+    assertThat(Program.run("backups", "verify", "" + backup).out()).contains("is intact");
+    assertThat(backup.resolve("exemplars"))
+        .content(ISO_8859_1)
+        .satisfies(all -> assertThat(all.split("trace_id", -1)).hasSize(SERIES + 1));
     assertThat(backup.resolve("raft-tsdb.json"))
         .content()
         .contains("http://example.org")
@@ -253,6 +258,7 @@ final class SplitBackupTest {
   @Test
   @Order(3)
   void withAHolderDownABackupIsMadeAndRestoredThroughANodeWithoutShards() throws Exception {
+    String exemplars = cluster.exemplars("head");
     nodes.stop(cluster.asked == 0 ? 1 : 0);
     Path backup = snapshot();
     IntStream.range(0, NODES).parallel().forEach(nodes::stop);
@@ -266,6 +272,7 @@ final class SplitBackupTest {
 
       assertThat(other.values("block")).containsExactlyInAnyOrderElementsOf(VALUES);
       assertThat(other.values("head")).containsExactlyInAnyOrderElementsOf(VALUES);
+      assertThat(other.exemplars("head")).contains("t11").isEqualTo(exemplars);
       assertThat(other.ran("settings")).contains("90d", "http://example.org");
     }
   }

@@ -180,6 +180,7 @@ final class UserLabelTest {
           "/api/v1/cluster/read",
           "/api/v1/cluster/relabeling",
           "/api/v1/cluster/restore",
+          "/api/v1/cluster/restore/exemplars",
           "/api/v1/cluster/scale-out",
           "/api/v1/cluster/recover-shard",
           "/api/v1/cluster/placement",

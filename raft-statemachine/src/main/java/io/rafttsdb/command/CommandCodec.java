@@ -19,9 +19,11 @@ import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.manifest.SparedBlocks;
+import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,6 +62,7 @@ public final class CommandCodec {
   private static final int KIND_DROP_METADATA = 22;
   private static final int KIND_CONFIRM_IMPORT = 23;
   private static final int KIND_REWIND = 24;
+  private static final int KIND_RESTORE_EXEMPLARS = 25;
 
   private static final int KEY_GOES = 0;
   private static final int KEY_HAS_VALUE = 1;
@@ -69,6 +72,7 @@ public final class CommandCodec {
 
   private static final int ULID_BYTES = 2 * Long.BYTES;
   private static final int MATCHER_BYTES_MIN = 3;
+  private static final int EXEMPLAR_BYTES_MIN = 3 + Long.BYTES;
 
   /** In the order of their codes, from 0. */
   private static final List<Matcher.Type> MATCHER_TYPES =
@@ -185,6 +189,8 @@ public final class CommandCodec {
                   out.text(turns);
                 }
               });
+      case LogCommand.RestoreExemplars(List<SeriesExemplar> exemplars) ->
+          encoded(KIND_RESTORE_EXEMPLARS, out -> encodeExemplars(exemplars, out));
       case LogCommand.Commit(Transaction transaction) ->
           encoded(KIND_COMMIT, out -> encode(transaction, out));
       case LogCommand.SealShard(Seal seal) -> encoded(KIND_SEAL, out -> encode(seal, out));
@@ -236,6 +242,18 @@ public final class CommandCodec {
     SampleBatch samples = transaction.samples();
     if (samples != null) {
       out.sized(encodeRequest(samples));
+    }
+  }
+
+  private static void encodeExemplars(List<SeriesExemplar> exemplars, ByteWriter out) {
+    out.uvarint(exemplars.size());
+    Labels series = Labels.EMPTY;
+    for (SeriesExemplar each : exemplars) {
+      out.sized((each.series().equals(series) ? Labels.EMPTY : each.series()).canonical());
+      series = each.series();
+      out.sized(each.exemplar().labels().canonical());
+      out.signed(each.exemplar().timestampMs());
+      out.fixed64(each.exemplar().valueBits());
     }
   }
 
@@ -336,6 +354,7 @@ public final class CommandCodec {
             case KIND_CONFIRM_IMPORT -> new LogCommand.ConfirmImport(ulid(in));
             case KIND_REWIND -> new LogCommand.RewindHead(in.signed(), ulid(in));
             case KIND_RESTORE -> restore(in);
+            case KIND_RESTORE_EXEMPLARS -> valid("exemplars: ", () -> restoreExemplars(in));
             case KIND_COMMIT -> new LogCommand.Commit(transaction(in));
             case KIND_SPLIT -> valid("split: ", () -> split(in));
             case KIND_EXPIRE -> valid("expiry: ", () -> expire(in));
@@ -346,7 +365,9 @@ public final class CommandCodec {
             case KIND_RELEASE -> new LogCommand.ReleaseShard();
             case KIND_DROP_EXEMPLARS -> valid("", () -> new LogCommand.DropExemplars(in.text()));
             case KIND_DROP_METADATA -> valid("", () -> new LogCommand.DropMetadata(in.text()));
-            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_REWIND);
+            default ->
+                throw new UnknownFormat(
+                    "command kind", kind, "kinds 1 to " + KIND_RESTORE_EXEMPLARS);
           };
       in.expectEnd("the entry");
       return command;
@@ -364,6 +385,21 @@ public final class CommandCodec {
       throw new MalformedBytes("empty turns, expected them to be left out");
     }
     return new LogCommand.Restore(upToMs, newestMs, turns);
+  }
+
+  private static LogCommand restoreExemplars(ByteReader in) throws MalformedBytes, UnknownFormat {
+    Decoder<Labels> labels = () -> Labels.fromCanonical(in.slice("labels").rest());
+    Decoder<SeriesExemplar> exemplar =
+        () ->
+            new SeriesExemplar(
+                labels.read(), new Exemplar(labels.read(), in.signed(), in.fixed64()));
+    List<SeriesExemplar> exemplars = new ArrayList<>();
+    Labels series = Labels.EMPTY;
+    for (SeriesExemplar each : in.list("exemplar", EXEMPLAR_BYTES_MIN, exemplar)) {
+      series = each.series().isEmpty() ? series : each.series();
+      exemplars.add(new SeriesExemplar(series, each.exemplar()));
+    }
+    return new LogCommand.RestoreExemplars(exemplars);
   }
 
   private static LogCommand decodeConfigure(ByteReader in) throws MalformedBytes {

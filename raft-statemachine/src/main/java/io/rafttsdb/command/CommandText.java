@@ -107,6 +107,8 @@ public final class CommandText {
           new Action("confirm", "confirmed", "the import of block " + confirm.lastPiece());
       case LogCommand.Restore restore ->
           new Action("prepare", "prepared", "to restore a backup up to " + time(restore.upToMs()));
+      case LogCommand.RestoreExemplars(var exemplars) ->
+          new Action("restore", "restored", "exemplars of a backup: " + exemplars.size());
       case LogCommand.SealShard(var seal) ->
           new Action(
               "seal", "sealed", "the shard for its split into shards " + list(seal.children()));

@@ -14,6 +14,7 @@ import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.manifest.SparedBlocks;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.Texts;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
@@ -161,6 +162,16 @@ public sealed interface LogCommand {
 
   /** Prepares an empty shard for restoring a backup that ends before {@code upToMs}. */
   record Restore(long upToMs, long newestMs, String turns) implements LogCommand {}
+
+  /** Adds exemplars of a backup. Those of a series take less room if they follow each other. */
+  record RestoreExemplars(List<SeriesExemplar> exemplars) implements LogCommand {
+    public RestoreExemplars {
+      exemplars = List.copyOf(exemplars);
+      if (exemplars.stream().anyMatch(each -> each.series().isEmpty())) {
+        throw new IllegalArgumentException("the series of an exemplar has no labels");
+      }
+    }
+  }
 
   /** Atomically changes key-values and writes samples. */
   record Commit(Transaction transaction) implements LogCommand {}

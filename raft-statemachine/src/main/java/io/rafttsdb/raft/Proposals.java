@@ -14,6 +14,7 @@ import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -117,6 +118,16 @@ public final class Proposals {
     // A member of an earlier release would skip an entry that has turns.
     boolean isKnown = replica.storage().clusterVersion() >= ClusterVersions.LATE_SAMPLES;
     return propose(new LogCommand.Restore(upToMs, newestMs, isKnown ? turns : ""));
+  }
+
+  /** See {@link Shard#restoreExemplars}. */
+  public CompletableFuture<CommandResult> restoreExemplars(List<SeriesExemplar> exemplars) {
+    // A member of an earlier release would stop at this entry.
+    return replica.storage().clusterVersion() >= ClusterVersions.LATE_SAMPLES
+        ? propose(new LogCommand.RestoreExemplars(exemplars))
+        : CompletableFuture.failedFuture(
+            new ReplicaFailure.Unavailable(
+                "not all members can restore exemplars yet", ReplicaFailure.Outcome.NOT_STORED));
   }
 
   /** Stops all changes to the series for a split, as {@link Shard#applySeal} says. */

@@ -35,6 +35,7 @@ import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
@@ -587,6 +588,24 @@ class CommandCodecTest {
     byte[] entry = {1, 12, 6, 4, 4, 'A', 'A', 'A', 'A'};
     assertThat(CommandCodec.encode(command)).isEqualTo(entry);
     assertThat(CommandCodec.decode(entry)).isEqualTo(command);
+  }
+
+  @Test
+  void restoredExemplarsHaveAFixedForm() throws UnknownFormat {
+    Labels series = Labels.of("a", "b");
+    LogCommand command =
+        new LogCommand.RestoreExemplars(
+            List.of(
+                new SeriesExemplar(series, new Exemplar(Labels.of("t", "1"), 3, 5)),
+                new SeriesExemplar(series, new Exemplar(Labels.EMPTY, 4, 6))));
+    byte[] entry = {
+      1, 25, 2, 4, 1, 'a', 1, 'b', 4, 1, 't', 1, '1', 6, 5, 0, 0, 0, 0, 0, 0, 0, 0, 0, 8, 6, 0, 0,
+      0, 0, 0, 0, 0
+    };
+    assertThat(CommandCodec.encode(command)).isEqualTo(entry);
+    assertThat(CommandCodec.decode(entry)).isEqualTo(command);
+    byte[] withoutSeries = {1, 25, 1, 0, 0, 8, 6, 0, 0, 0, 0, 0, 0, 0};
+    assertThat(CommandCodec.decode(withoutSeries)).isInstanceOf(LogCommand.Malformed.class);
   }
 
   @Test

@@ -76,6 +76,7 @@ final class SealedCommandsTest {
         new LogCommand.ImportBlock(ulid, 0, 1, facts),
         new LogCommand.ConfirmImport(ulid),
         new LogCommand.RewindHead(0, ulid),
+        new LogCommand.RestoreExemplars(List.of()),
         new LogCommand.Restore(2, 1, ""));
   }
 

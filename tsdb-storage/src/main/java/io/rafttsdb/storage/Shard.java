@@ -57,6 +57,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.EarlierValues;
@@ -398,6 +399,18 @@ public final class Shard implements ShardReader, Closeable {
       head.deleteExemplars(matchers, minMs, maxMs);
     }
     return applySampleChange(change, minMs, maxMs);
+  }
+
+  /**
+   * Adds exemplars of a backup, whether or not their series exist. Of these and the shard's own,
+   * the newest stay within the limits. Idempotent.
+   */
+  public Optional<Refusal> restoreExemplars(List<SeriesExemplar> exemplars) {
+    if (!state.head().rules().allowsRestoringExemplars()) {
+      return Refusal.because("not all members can restore exemplars: upgrade them");
+    }
+    state.head().restoreExemplars(exemplars);
+    return Optional.empty();
   }
 
   /** Drops a tenant's exemplars. */

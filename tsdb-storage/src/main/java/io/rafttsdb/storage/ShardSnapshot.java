@@ -15,6 +15,7 @@ import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.SharedMetadata;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ShardState;
@@ -75,6 +76,14 @@ public final class ShardSnapshot implements AutoCloseable {
   /** Sorted by family. */
   public List<SharedMetadata> metadata() {
     return head.metadata();
+  }
+
+  /** Sorted by series, and then by time. The list shares their labels with the shard. */
+  public List<SeriesExemplar> exemplars() {
+    List<SeriesExemplar> all = new ArrayList<>();
+    head.forEachExemplar(all::add);
+    all.sort(Comparator.comparing(SeriesExemplar::series));
+    return all;
   }
 
   /**

@@ -13,6 +13,7 @@ import io.rafttsdb.node.backup.BackupCatalog.Many;
 import io.rafttsdb.node.backup.BackupCatalog.One;
 import io.rafttsdb.node.backup.MeteredSource;
 import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -31,9 +32,10 @@ record BackupChoice(CommandSpec spec, @Nullable ClusterClient cluster, boolean t
 
   record Chosen(BackupPlace place, One backup) {
     long sizeBytes() {
+      ExemplarFile exemplars = backup.description().exemplars();
       return backup.description().blocks().stream()
           .mapToLong(block -> block.facts().sizeBytes())
-          .sum();
+          .reduce(exemplars == null ? 0 : exemplars.sizeBytes(), Long::sum);
     }
 
     BackupSource source(Progress progress) throws IOException {

@@ -21,6 +21,7 @@ import io.rafttsdb.node.peer.PiecewiseStream;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.backup.BackupDirectory;
 import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
@@ -299,6 +300,11 @@ public final class BackupCommand implements Callable<Integer> {
       @Override
       public InputStream open(Ulid block, String file) throws IOException {
         return open(block + "/" + file);
+      }
+
+      @Override
+      public InputStream openExemplars() throws IOException {
+        return open(ExemplarFile.NAME);
       }
 
       InputStream open(String file) throws IOException {

@@ -7,6 +7,7 @@ import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.BucketStore;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -70,6 +71,13 @@ final class BackupsVerifyCommand implements Callable<Integer>, CommandErrors.Off
             }
           }
         }
+      }
+      ExemplarFile exemplars = description.exemplars();
+      Optional<String> damage = exemplars == null ? Optional.empty() : exemplars.damageIn(source);
+      damage.ifPresent(why -> progress.say("the exemplars are damaged: " + why));
+      if (damaged == 0 && damage.isPresent()) {
+        progress.say("not done: " + chosen.place() + " has damaged exemplars. Make a new backup");
+        return false;
       }
       progress.say(
           damaged == 0

@@ -11,6 +11,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupDirectory;
 import io.rafttsdb.storage.backup.ConversionTarget;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -73,6 +74,7 @@ final class DirectoryConversion {
     try (ConversionTarget target = ShardFiles.convertInto(to, encoding);
         Progress progress = Progress.withBar(spec, Progress.Unit.BYTES, bytes)) {
       PrivateDirectory.closeToOthers(to);
+      copyExemplars(target).ifPresent(omissions::add);
       omissions.forEach(progress::say);
       convertAll(inputs, target, progress);
       if (backup != null) {
@@ -95,6 +97,19 @@ final class DirectoryConversion {
               ? summary + " (from " + Humanize.bytes(bytes) + ")"
               : "not done: " + summary + ", but lacks what is reported above");
       return isComplete;
+    }
+  }
+
+  /** Returns the failure, if any. They stay listed then, so that a restore reports them. */
+  private Optional<String> copyExemplars(ConversionTarget target) {
+    ExemplarFile exemplars = backup == null ? null : backup.exemplars();
+    try {
+      if (exemplars != null) {
+        target.add(from, exemplars);
+      }
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of("exemplars: failed: " + CommandErrors.text(e));
     }
   }
 

@@ -17,6 +17,7 @@ import io.rafttsdb.node.backup.AdminAnswer;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.BackupEndpoints;
 import io.rafttsdb.node.backup.BackupState;
+import io.rafttsdb.node.backup.ExemplarBatches;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.settings.RetentionFilterText;
 import io.rafttsdb.storage.api.BlockLabels;
@@ -24,7 +25,10 @@ import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupDirectory;
+import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +37,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -161,6 +166,9 @@ public final class RestoreCommand implements Callable<Integer> {
     // This refuses a cluster that is not new, so it comes before any other change.
     boolean isOnNode = prepare(supply.directory(), backup);
     state.restoreSettings();
+    // These come after the tenants' limits, and before the blocks, whose filters then reach them.
+    Optional<String> lost = restoreExemplars(chosen, supply.directory());
+    lost.ifPresent(why -> console.say("exemplars: not restored: " + why));
     SizeLimitWatch sizes = new SizeLimitWatch(cluster.client(), retention.settings());
     BlockUploader.Totals totals = importBlocks(chosen, supply, blocks, isOnNode, sizes);
     state.restoreMetadata();
@@ -173,7 +181,45 @@ public final class RestoreCommand implements Callable<Integer> {
           "this backup is from an earlier release and has no rules, settings or metadata: load the"
               + " rules and change the settings yourself");
     }
-    return finish(backup.name() + ": " + totals, state.omissions(), totals.count(NO_ROOM), sizes);
+    List<String> omissions = new ArrayList<>(state.omissions());
+    if (lost.isPresent() && !acceptsLoss) {
+      omissions.add("exemplars");
+    }
+    return finish(backup.name() + ": " + totals, omissions, totals.count(NO_ROOM), sizes);
+  }
+
+  /** Returns why they are damaged or refused, which must not keep the samples from coming back. */
+  private Optional<String> restoreExemplars(Chosen chosen, Path directory)
+      throws IOException, InterruptedException {
+    ExemplarFile file = chosen.backup().description().exemplars();
+    if (file == null) {
+      return Optional.empty();
+    }
+    try {
+      if (Files.exists(directory.resolve(BackupDirectory.DESCRIPTION))) {
+        BackupSource source = chosen.source(Progress.hidden(console.command()));
+        Optional<String> damage = file.damageIn(source);
+        if (damage.isPresent()) {
+          return damage;
+        }
+        try (InputStream content = source.openExemplars()) {
+          ExemplarBatches.forEach(
+              content,
+              batch -> StateRestore.send(exemplars().body(BodyPublishers.ofByteArray(batch))));
+        }
+      } else {
+        StateRestore.send(exemplars().with("dir", directory));
+      }
+    } catch (Refused e) {
+      return Optional.of("the node " + e.getMessage());
+    }
+    console.say("exemplars: restored");
+    return Optional.empty();
+  }
+
+  private Request exemplars() throws IOException, InterruptedException {
+    Request request = cluster.client().transfer("POST", RESTORE);
+    return request.with(BackupEndpoints.EXEMPLARS, true).within(BlockUploader.IMPORT_LIMIT);
   }
 
   /** Prints what would be lost; true if that is nothing, or if the user has accepted it. */

@@ -418,7 +418,7 @@ final class StateRestore {
   }
 
   /** Retries while the cluster is unavailable, and returns the body of the answer. */
-  private static String send(Request request) throws IOException, InterruptedException {
+  static String send(Request request) throws IOException, InterruptedException {
     Deadline deadline = Deadline.after(WAIT_MAX);
     Answer answer = request.send();
     while (answer.statusCode() == UNAVAILABLE && !deadline.isOver()) {

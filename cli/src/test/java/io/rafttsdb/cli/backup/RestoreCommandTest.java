@@ -327,6 +327,91 @@ final class RestoreCommandTest {
   }
 
   @Test
+  void exemplarsComeBackAsTheyWereServed() throws Exception {
+    NodesInProcess source = start("shards = 2");
+    ran(source, "settings", "--yes", "tenant_label=team", "max_exemplars_per_tenant=90000");
+    sendExemplars(source, "x", 12_000);
+    sendExemplars(source, "y", 24);
+    String delete = "/api/v1/admin/tsdb/delete_series?match[]=traced%7Bi=%223%22%7D";
+    assertThat(source.post(0, delete, new byte[0]).statusCode()).isEqualTo(204);
+    ran(source, "settings", "receive_relabel_configs=- {action: labeldrop, regex: i}");
+    Path snapshot = source.dataOf(0).resolve("backups").resolve(ran(source, "snapshot").strip());
+    Path converted = directory.resolve("traced");
+    assertThat(Program.run("convert", "" + snapshot, "--to=" + converted).exitCode()).isZero();
+    Path to = Files.createDirectory(directory.resolve("downloads"));
+    String made = Program.run("backups", "download", "" + converted, "--to=" + to).out().strip();
+
+    NodesInProcess fresh = start("shards = 3");
+    for (int run = 0; run < 2; run++) {
+      ran(fresh, "restore", "--from", made);
+      for (String tenant : List.of("x", "y")) {
+        assertThat(exemplars(fresh, tenant))
+            .contains(tenant + "-23")
+            .doesNotContain("\"i\":\"3\"")
+            .isEqualTo(exemplars(source, tenant));
+      }
+      assertThat(fresh.shards(0).localReplicas())
+          .allMatch(shard -> shard.storage().stats().seriesCount() == 0, "has an empty Head");
+    }
+
+    // The command asks for this if only the node has the backup.
+    assertThat(fresh.post(0, delete.replace("223", "224"), new byte[0]).statusCode())
+        .isEqualTo(204);
+    assertThat(exemplars(fresh, "y")).isNotEqualTo(exemplars(source, "y"));
+    String onNode = RestoreCommand.RESTORE + "?exemplars=true&dir=" + made;
+    assertThat(fresh.post(0, onNode, new byte[0]).statusCode()).isEqualTo(200);
+    assertThat(exemplars(fresh, "y")).isEqualTo(exemplars(source, "y"));
+    byte[] otherCommand = {1, 18};
+    String sent = RestoreCommand.RESTORE + "?exemplars=true";
+    assertThat(fresh.post(0, sent, otherCommand).statusCode()).isEqualTo(422);
+
+    Path file = Path.of(made, "exemplars");
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[bytes.length - 1] ^= 1;
+    Files.write(file, bytes);
+    assertThat(fresh.post(0, onNode, new byte[0]).statusCode()).isEqualTo(422);
+    assertThat(refused(fresh, "restore", "--from", made))
+        .contains("exemplars: not restored", "block 2 of 2", "but not exemplars");
+    assertThat(Program.run("backups", "verify", made).exitCode()).isEqualTo(ExitCode.NOT_DONE);
+    Files.delete(file);
+    assertThat(Program.run("convert", made, "--to=" + directory.resolve("untraced")).out())
+        .contains("exemplars: failed", "not done");
+    assertThat(ran(fresh, "restore", "--from", made, "--accept-loss"))
+        .contains("exemplars: not restored");
+    assertThat(exemplars(fresh, "y")).isEqualTo(exemplars(source, "y"));
+  }
+
+  /** Divides them among twelve series. */
+  private static void sendExemplars(NodesInProcess cluster, String tenant, int count)
+      throws Exception {
+    WriteMessage message = new WriteMessage();
+    for (int series = 0; series < 12; series++) {
+      message.beginSeries();
+      message.label("__name__", "traced");
+      message.label("i", "" + series);
+      message.sample(NOW_MS, 0);
+      for (int i = series; i < count; i += 12) {
+        message.beginExemplar();
+        message.exemplarLabel("trace_id", "0".repeat(32) + tenant + "-" + i);
+        message.endExemplar(NOW_MS - count + i, Double.doubleToRawLongBits(i));
+      }
+      message.endSeries();
+    }
+    byte[] plain = message.build();
+    byte[] body = new Snappy().compress(plain, plain.length);
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() ->
+            cluster.post(0, "/api/v1/write", body, TenantCheck.HEADER, tenant).statusCode() == 204);
+  }
+
+  private static String exemplars(NodesInProcess cluster, String tenant) throws Exception {
+    return cluster
+        .get(0, "/api/v1/query_exemplars?query=traced", TenantCheck.HEADER, tenant)
+        .body();
+  }
+
+  @Test
   void aReplacedStartZeroStaysReplacedWhenItsSenderGoesOn() throws Exception {
     NodesInProcess source = start("");
     long startMs = NOW_MS - 600_000;

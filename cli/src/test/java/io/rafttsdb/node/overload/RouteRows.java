@@ -10,8 +10,11 @@ import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.node.read.ShardReadServer;
 import io.rafttsdb.node.read.ShardReadTarget;
 import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.model.Exemplar;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -34,6 +37,7 @@ final class RouteRows {
   private static final String NODE_NAME = PeerName.called("node1").toString();
 
   private static final String BINARY = "application/octet-stream";
+  private static final String EXEMPLARS = "/api/v1/cluster/restore/exemplars";
 
   private final List<Row> rows = new ArrayList<>();
 
@@ -245,6 +249,10 @@ final class RouteRows {
           BINARY,
           limits -> backupDescription(limits.bodyBytes() - 100));
     }
+    rows.add(
+        Row.of("POST " + EXEMPLARS + ": the largest body", Setup.EMPTY, _ -> manyExemplars())
+            .covering("POST " + EXEMPLARS)
+            .inFamily("the largest body"));
     withBody(
         "POST /api/v1/admin/tsdb/upload",
         "?block=" + ULID + "&file=index&offset=0",
@@ -270,6 +278,14 @@ final class RouteRows {
   /** A JSON object without its closing brace. */
   private static String emptyObjects(int bytes) {
     return "{\"list\":[" + "{},".repeat(bytes / 3 - 10) + "{}]";
+  }
+
+  /** Nearly as many as fit into a log entry. */
+  private static Request manyExemplars() {
+    var each = new SeriesExemplar(Labels.of("a", "b"), new Exemplar(Labels.EMPTY, 0, 0));
+    byte[] body =
+        CommandCodec.encode(new LogCommand.RestoreExemplars(Collections.nCopies(350_000, each)));
+    return Request.post(EXEMPLARS, BINARY, body).withHeader("X-Raft-Tsdb-To", NODE_NAME);
   }
 
   /** With the right checksum, so that it is parsed. */

@@ -1,14 +1,19 @@
 package io.rafttsdb.node.overload;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.backup.AdminAnswer.Named;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.BinaryOp;
 import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testing.Scope;
 import io.rafttsdb.testing.Slow;
+import io.rafttsdb.wire.Snappy;
+import io.rafttsdb.wire.WriteMessage;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -104,6 +109,47 @@ final class SmallHeapTest {
             .isEqualTo(Outcome.Kind.ANSWERED);
       }
     }
+  }
+
+  @Test
+  @Slow
+  void exemplarsAtTheirLimitAreBackedUpAndRestored() throws Exception {
+    try (NodeProcess node = new NodeProcess(directory, Setup.EMPTY)) {
+      long nowMs = node.awaitLimits().timeSeconds() * 1000;
+      for (int first = 0; first < 50_000; first += 1000) {
+        node.require(Request.post("/api/v1/write", Request.PROTOBUF, traced(first, nowMs)));
+      }
+      long kept = node.metric("raft_tsdb_exemplars");
+      assertThat(node.metric("raft_tsdb_exemplars_bytes")).isGreaterThan(63 << 20);
+
+      String admin = "/api/v1/admin/tsdb/";
+      byte[] made = node.require(Request.of("POST", admin + "snapshot")).getBytes(UTF_8);
+      node.require(Request.of("POST", admin + "delete_series?match%5B%5D=traced"));
+      assertThat(node.metric("raft_tsdb_exemplars")).isZero();
+      Path backup = node.backups().resolve(JsonRecords.readData(made, Named.class).name());
+      node.require(Request.of("POST", admin + "restore?exemplars=true&dir=" + backup));
+
+      assertThat(node.metric("raft_tsdb_exemplars")).isEqualTo(kept);
+    }
+  }
+
+  /** A thousand series with two exemplars each, whose characters take four bytes. */
+  private static byte[] traced(int first, long nowMs) {
+    WriteMessage message = new WriteMessage();
+    for (int series = first; series < first + 1000; series++) {
+      message.beginSeries();
+      message.label("__name__", "traced");
+      message.label("i", "" + series);
+      message.sample(nowMs, 0);
+      for (int age = 1; age >= 0; age--) {
+        message.beginExemplar();
+        message.exemplarLabel("t", Character.toString(0x1F600).repeat(127));
+        message.endExemplar(nowMs - age, 0);
+      }
+      message.endSeries();
+    }
+    byte[] plain = message.build();
+    return new Snappy().compress(plain, plain.length);
   }
 
   /** The rows that run at once together: up to eight of one family. */

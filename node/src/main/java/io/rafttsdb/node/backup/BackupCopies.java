@@ -10,6 +10,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.backup.LocalSource;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -288,6 +289,10 @@ public final class BackupCopies {
           turn.addConverted(backup.name(), block, source, reusable, conversions)
               .ifPresent(blocks::add);
         }
+      }
+      ExemplarFile exemplars = backup.exemplars();
+      if (exemplars != null) {
+        turn.add(backup.name(), exemplars, source);
       }
       BackupDescription made = converts ? backup.withBlocks(blocks) : backup;
       turn.publish(made, made.toBytes());

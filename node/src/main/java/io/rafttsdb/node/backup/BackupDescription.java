@@ -10,6 +10,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupDirectory;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param state null in backups of release 0.1.0 and before
  * @param follows backups that its directory or bucket had before it, for {@link BackupOrder}; null
  *     in a snapshot, and in backups of release 0.3.0 and before
+ * @param exemplars null if it has none
  */
 public record BackupDescription(
     String name,
@@ -40,7 +42,8 @@ public record BackupDescription(
     String node,
     List<ShardBackup> shards,
     @Nullable BackupState state,
-    @Nullable List<String> follows) {
+    @Nullable List<String> follows,
+    @Nullable ExemplarFile exemplars) {
 
   /**
    * Above what a cluster's limits on rules and metadata allow, even with every character escaped.
@@ -63,11 +66,15 @@ public record BackupDescription(
       String node,
       List<ShardBackup> shards,
       @Nullable BackupState state) {
-    this(name, clusterId, node, shards, state, null);
+    this(name, clusterId, node, shards, state, null, null);
   }
 
   BackupDescription following(List<String> earlier) {
-    return new BackupDescription(name, clusterId, node, shards, state, earlier);
+    return new BackupDescription(name, clusterId, node, shards, state, earlier, exemplars);
+  }
+
+  BackupDescription withExemplars(@Nullable ExemplarFile file) {
+    return new BackupDescription(name, clusterId, node, shards, state, follows, file);
   }
 
   /** All that a node needs to take the blocks in. */
@@ -78,7 +85,7 @@ public record BackupDescription(
   /** Turns may take megabytes, and only a restore reads them. */
   public BackupDescription withoutTurns() {
     List<ShardBackup> smaller = shards.stream().map(ShardBackup::withoutTurns).toList();
-    return new BackupDescription(name, clusterId, node, smaller, state, follows);
+    return new BackupDescription(name, clusterId, node, smaller, state, follows, exemplars);
   }
 
   /** The backup after a conversion: these blocks replace those of their names, and others go. */
@@ -86,7 +93,7 @@ public record BackupDescription(
     Map<Ulid, BackupBlock> byName = new HashMap<>();
     blocks.forEach(block -> byName.put(block.ulid(), block));
     List<ShardBackup> replaced = shards.stream().map(shard -> shard.withBlocks(byName)).toList();
-    return new BackupDescription(name, clusterId, node, replaced, state, follows);
+    return new BackupDescription(name, clusterId, node, replaced, state, follows, exemplars);
   }
 
   /** If so, Prometheus can't open the backup. */

@@ -54,6 +54,9 @@ public final class BackupEndpoints {
   /** By this parameter, a restore says that it also sets the settings that its backup lacks. */
   public static final String SETS_MISSING = "sets_missing";
 
+  /** With this parameter, a restore is not prepared, but given the backup's exemplars. */
+  public static final String EXEMPLARS = "exemplars";
+
   private static final String SNAPSHOT = "/api/v1/admin/tsdb/snapshot";
   private static final String IMPORT = "/api/v1/admin/tsdb/import";
   private static final String RESTORE = "/api/v1/admin/tsdb/restore";
@@ -417,6 +420,9 @@ public final class BackupEndpoints {
   private HttpReply restore(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
     var _ = shards();
+    if (flag(request, EXEMPLARS)) {
+      return permits.call(Permits.WAIT_MAX, () -> answer(this::restoreExemplars, request));
+    }
     Path directory = directory(request);
     // Any other body may be a form with the dir parameter.
     boolean isSent = HttpReply.BINARY.equals(request.header("Content-Type"));
@@ -440,6 +446,16 @@ public final class BackupEndpoints {
     } catch (IOException e) {
       throw ApiError.badParameter("dir", "it can't be read on this node: " + FailureText.of(e));
     }
+  }
+
+  private HttpReply restoreExemplars(HttpRequest request)
+      throws ApiError, BackupFailure, IOException, InterruptedException {
+    if (request.parameter("dir") == null) {
+      imports.restoreBatch(request.body());
+    } else {
+      imports.restoreExemplars(directory(request));
+    }
+    return success(Map.of());
   }
 
   /**

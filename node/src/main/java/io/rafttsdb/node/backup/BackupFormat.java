@@ -8,6 +8,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
@@ -36,6 +37,7 @@ record BackupFormat(
     String clusterId,
     String node,
     List<Shard> shards,
+    @Nullable ExemplarFile exemplars,
     @Nullable List<String> follows,
     @Nullable Map<String, String> settings,
     @Nullable SortedMap<String, String> rules,
@@ -85,6 +87,7 @@ record BackupFormat(
         backup.clusterId(),
         backup.node(),
         backup.shards().stream().map(Shard::of).toList(),
+        backup.exemplars(),
         backup.follows(),
         state == null ? null : state.settings(),
         state == null ? null : state.rules(),
@@ -106,8 +109,8 @@ record BackupFormat(
 
   BackupDescription toDescription() throws IOException {
     new Header(format, version).requireKnown();
-    return new BackupDescription(
-        name, clusterId, node, shards.stream().map(Shard::toShard).toList(), toState(), follows);
+    List<ShardBackup> written = shards.stream().map(Shard::toShard).toList();
+    return new BackupDescription(name, clusterId, node, written, toState(), follows, exemplars);
   }
 
   private @Nullable BackupState toState() throws IOException {

@@ -3,6 +3,7 @@ package io.rafttsdb.node.backup;
 import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;
@@ -91,6 +92,8 @@ public interface BackupStore extends AutoCloseable {
 
     void add(String name, BackupBlock block, BackupSource source, Optional<Earlier> earlier)
         throws IOException;
+
+    void add(String name, ExemplarFile exemplars, BackupSource source) throws IOException;
 
     /** Adds a block in Prometheus's encoding; empty if all its samples are deleted. */
     Optional<BackupBlock> addConverted(

@@ -82,7 +82,7 @@ public final class Backups {
   /** The files of a backup; no others are served. */
   private static final Pattern FILE =
       Pattern.compile(
-          "raft-tsdb\\.json|[0-9A-Z]{26}/(index|meta\\.json|tombstones|chunks/[0-9]{6})");
+          "raft-tsdb\\.json|exemplars|[0-9A-Z]{26}/(index|meta\\.json|tombstones|chunks/[0-9]{6})");
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -130,7 +130,7 @@ public final class Backups {
     this.staged = ShardFiles.backups(root.resolve(STAGED));
     this.pulled = new PulledBackups(staged, clock);
     this.jobs = jobs;
-    this.writer = new ShareWriter(new ShardCommands(table, peers), disk);
+    this.writer = new ShareWriter(new ShardCommands(table, peers), disk, background);
     this.clock = clock;
     this.limiter = background.reading(BackgroundWork.Kind.BACKUP);
     this.background = background;
@@ -201,6 +201,11 @@ public final class Backups {
     @Override
     public InputStream open(Ulid block, String file) throws IOException {
       return (remote.has(block) ? remote : local).open(block, file);
+    }
+
+    @Override
+    public InputStream openExemplars() throws IOException {
+      return local.openExemplars();
     }
   }
 
@@ -385,7 +390,9 @@ public final class Backups {
         into.abandon(name);
         return Optional.empty();
       }
-      BackupDescription description = describe(name, shards, shares);
+      remote.appendExemplarsTo(blocks);
+      BackupDescription description =
+          describe(name, shards, shares).withExemplars(ExemplarBatches.finish(blocks));
       byte[] bytes = description.toBytes();
       if (bytes.length > BackupDescription.BYTES_MAX) {
         throw new IOException(
@@ -481,11 +488,13 @@ public final class Backups {
     Files.createDirectories(root);
     try (ShareWriter.Frozen frozen =
         writer.freeze(local.stream().map(HeldShard::replica).toList())) {
+      Path blocks = staged.begin(name);
       List<ShardBackup> written =
-          List.copyOf(frozen.write(local, staged.begin(name), extent, order.steps()).values());
+          List.copyOf(frozen.write(local, blocks, extent, order.steps()).values());
       BackupDescription share =
           new BackupDescription(
-              name, shards.clusterId().toString(), shards.self().name(), written, null);
+                  name, shards.clusterId().toString(), shards.self().name(), written, null)
+              .withExemplars(ExemplarBatches.finish(blocks));
       var _ = staged.publish(name, share.toBytes());
       pulled.add(name, "");
       return new ShardJob.Share(share, files(name), frozen.beginnings(local));

@@ -7,6 +7,7 @@ import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupDirectory;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,6 +55,11 @@ public record BucketStore(ObjectStore bucket, Path scratch, RandomGenerator rand
   @Override
   public String keyOf(String name) {
     return BACKUPS + name + JSON;
+  }
+
+  @Override
+  public String keyOf(String name, String cluster, ExemplarFile exemplars) {
+    return new ClusterObjects(bucket, cluster).keyOf(name, exemplars);
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupDirectory;
 import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.backup.LocalSource;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
@@ -83,6 +84,14 @@ final class BucketUpload implements BackupStore.Copying {
               + block.ulid()
               + " has a wrong checksum on the node. Run `raft-tsdb verify`, and check the node's disk");
     }
+  }
+
+  @Override
+  public void add(String name, ExemplarFile exemplars, BackupSource source) throws IOException {
+    exemplars.stream(
+        new MeteredSource(source, beforeRead).openExemplars(),
+        content -> bucket.put(objects.keyOf(name, exemplars), content, exemplars.sizeBytes()));
+    copiedBytes.addAndGet(exemplars.sizeBytes());
   }
 
   /** Abandons the archived ones, so that readers prefer the copy that replaces them. */

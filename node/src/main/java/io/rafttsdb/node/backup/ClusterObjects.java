@@ -4,6 +4,7 @@ import io.rafttsdb.node.bucket.Bucket.Item;
 import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupDirectory;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -128,6 +129,11 @@ record ClusterObjects(ObjectStore bucket, String cluster) {
 
   String pinKey(String backup, BackupBlock block) {
     return root() + "tombstones/" + backup + "/" + checksumOf(block);
+  }
+
+  /** It has the form of a pin, so that any release deletes it with its backup. */
+  String keyOf(String backup, ExemplarFile exemplars) {
+    return root() + "tombstones/" + backup + "/" + exemplars.checksum();
   }
 
   /** Of one backup, or of all if the name is empty. */

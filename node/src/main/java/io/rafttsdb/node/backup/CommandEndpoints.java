@@ -25,6 +25,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.time.Duration;
@@ -64,6 +65,15 @@ public final class CommandEndpoints {
       new Command<>(
           route("restore", Access.NODES).asks(Restore::addTo, Restore::read),
           (leader, asked) -> leader.proposals().restore(asked.upToMs, asked.newestMs, asked.turns));
+
+  static final Command<List<SeriesExemplar>> EXEMPLARS =
+      new Command<>(
+          route("restore/exemplars", Access.NODES)
+              .withHeader("Content-Type", HttpReply.BINARY)
+              .asks(
+                  (message, exemplars) -> message.withBody(ExemplarBatches.encode(exemplars)),
+                  request -> ExemplarBatches.decode(request.body())),
+          (leader, exemplars) -> leader.proposals().restoreExemplars(exemplars));
 
   static final Command<BackupBlock> ENTER =
       new Command<>(
@@ -127,7 +137,7 @@ public final class CommandEndpoints {
 
   public void register(Router.Builder router) {
     FREEZE.route.register(router, handler(proposing(FREEZE)));
-    for (Command<?> command : List.of(RESTORE, ENTER, CONFIRM, DROP)) {
+    for (Command<?> command : List.of(RESTORE, EXEMPLARS, ENTER, CONFIRM, DROP)) {
       command.route.register(router, opened(proposing(command)));
     }
     STAGE.register(

@@ -4,6 +4,7 @@ import io.rafttsdb.node.bucket.Bucket.Item;
 import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupDirectory;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,6 +35,11 @@ public record CopiedDirectory(ObjectStore bucket) implements ObjectBackups {
   @Override
   public String keyOf(String name) {
     return folderOf(name) + BackupDirectory.DESCRIPTION;
+  }
+
+  @Override
+  public String keyOf(String name, String cluster, ExemplarFile exemplars) {
+    return folderOf(name) + ExemplarFile.NAME;
   }
 
   @Override
@@ -110,6 +116,7 @@ public record CopiedDirectory(ObjectStore bucket) implements ObjectBackups {
         bucket.delete(file.key());
       }
     }
+    bucket.delete(folderOf(name) + ExemplarFile.NAME);
     bucket.delete(keyOf(name));
   }
 

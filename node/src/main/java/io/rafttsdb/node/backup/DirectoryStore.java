@@ -6,6 +6,7 @@ import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupDirectory;
 import io.rafttsdb.storage.backup.BackupSource;
 import io.rafttsdb.storage.backup.BackupWriter;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.backup.LocalSource;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
@@ -118,6 +119,11 @@ public record DirectoryStore(Path directory) implements BackupStore {
         throws IOException {
       turn.add(block, source, earlier.map(this::pathOf));
       noteIfShared(earlier);
+    }
+
+    @Override
+    public void add(String name, ExemplarFile exemplars, BackupSource source) throws IOException {
+      turn.add(exemplars, source);
     }
 
     @Override

@@ -20,9 +20,13 @@ import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.backup.BackupDirectory;
+import io.rafttsdb.storage.backup.ExemplarFile;
+import io.rafttsdb.storage.backup.LocalSource;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -34,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -169,6 +174,44 @@ final class Imports {
       commands.run(shard.replica(), CommandEndpoints.RESTORE, restore);
     }
     return new Nothing();
+  }
+
+  /** Restores the exemplars of a backup on this node, unless they are damaged. Idempotent. */
+  void restoreExemplars(Path directory) throws BackupFailure, IOException, InterruptedException {
+    ExemplarFile file = read(directory).exemplars();
+    if (file == null) {
+      return;
+    }
+    LocalSource source = new LocalSource(directory);
+    Optional<String> damage = file.damageIn(source);
+    if (damage.isPresent()) {
+      throw new BackupFailure(Kind.REFUSED, damage.get());
+    }
+    try (InputStream content = source.openExemplars()) {
+      ExemplarBatches.forEach(content, this::restoreBatch);
+    }
+  }
+
+  /** Gives each shard its part of one of the {@link ExemplarBatches}. Idempotent. */
+  void restoreBatch(byte[] batch) throws BackupFailure, IOException, InterruptedException {
+    BackupFailure.requireSafeImports(table.current().clusterVersion());
+    List<SeriesExemplar> exemplars;
+    try {
+      exemplars = ExemplarBatches.decode(batch);
+    } catch (IllegalArgumentException e) {
+      throw new BackupFailure(Kind.REFUSED, String.valueOf(e.getMessage()));
+    }
+    var _ =
+        jobs.acrossSplits(shards -> {
+          Map<Integer, List<SeriesExemplar>> byShard =
+              exemplars.stream()
+                  .collect(Collectors.groupingBy(each -> shards.routes().shardOf(each.series())));
+          for (Map.Entry<Integer, List<SeriesExemplar>> part : byShard.entrySet()) {
+            int shard = part.getKey();
+            commands.run(shard, shards.replica(shard), CommandEndpoints.EXEMPLARS, part.getValue());
+          }
+          return new Nothing();
+        });
   }
 
   static BackupDescription read(Path directory) throws BackupFailure, IOException {

@@ -20,4 +20,9 @@ public record MeteredSource(BackupSource source, LongConsumer onRead) implements
   public InputStream open(Ulid block, String file) throws IOException {
     return new CountedInput(source.open(block, file), onRead);
   }
+
+  @Override
+  public InputStream openExemplars() throws IOException {
+    return new CountedInput(source.openExemplars(), onRead);
+  }
 }

@@ -4,6 +4,7 @@ import io.rafttsdb.node.bucket.Bucket.Item;
 import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,6 +12,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -24,6 +26,8 @@ public interface ObjectBackups extends BackupStore {
 
   /** The key of a backup's description. */
   String keyOf(String name);
+
+  String keyOf(String name, String cluster, ExemplarFile exemplars);
 
   @Override
   default BackupDescription description(String name) throws IOException {
@@ -72,6 +76,17 @@ public interface ObjectBackups extends BackupStore {
           throw new NoSuchFileException(placeOf(name) + "/" + block + "/" + file);
         }
         return bucket().open(item);
+      }
+
+      @Override
+      public InputStream openExemplars() throws IOException {
+        ExemplarFile file = backup.exemplars();
+        Optional<Item> item =
+            file == null ? Optional.empty() : bucket().find(keyOf(name, backup.clusterId(), file));
+        if (item.isEmpty() || !bucket().isReadable(item.get())) {
+          throw new NoSuchFileException(placeOf(name) + "/" + ExemplarFile.NAME);
+        }
+        return bucket().open(item.get());
       }
     };
   }

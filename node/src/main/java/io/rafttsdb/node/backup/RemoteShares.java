@@ -8,11 +8,14 @@ import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.backup.BackupDirectory;
 import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -46,8 +49,10 @@ final class RemoteShares implements BackupSource, AutoCloseable {
 
   private final Set<Share> shares = ConcurrentHashMap.newKeySet();
 
-  /** By their paths in the backup. */
+  /** Those of blocks, by their paths in the backup. */
   private final NavigableMap<String, ShareFile> files = new ConcurrentSkipListMap<>();
+
+  private final Map<Share, ExemplarFile> exemplars = new ConcurrentHashMap<>();
 
   private record Share(ShardHolder holder, Ulid id) {
 
@@ -73,11 +78,28 @@ final class RemoteShares implements BackupSource, AutoCloseable {
     answer
         .files()
         .forEach((file, sizeBytes) -> {
-          if (!file.equals(BackupDirectory.DESCRIPTION)) {
+          if (file.contains("/")) {
             files.put(file, new ShareFile(share, sizeBytes));
           }
         });
+    ExemplarFile ofShare = answer.description().exemplars();
+    if (ofShare != null) {
+      exemplars.put(share, ofShare);
+    }
     return new Backups.Written(byShard, answer.beginnings(), null);
+  }
+
+  /** A backup has one file for the exemplars of all shards, which this node holds. */
+  void appendExemplarsTo(Path backup) throws IOException {
+    for (Map.Entry<Share, ExemplarFile> each : exemplars.entrySet()) {
+      ExemplarFile file = each.getValue();
+      PiecewiseStream.Source pieces = offset -> read(each.getKey(), ExemplarFile.NAME, offset);
+      try (OutputStream out = ExemplarBatches.appendingTo(backup)) {
+        file.stream(
+            new PiecewiseStream(ExemplarFile.NAME, file.sizeBytes(), pieces),
+            content -> content.transferTo(out));
+      }
+    }
   }
 
   boolean isEmpty() {
@@ -126,7 +148,11 @@ final class RemoteShares implements BackupSource, AutoCloseable {
 
   /** As {@link Backups#read}. */
   byte[] read(String path, long offset) throws IOException, InterruptedException {
-    Share share = find(path).share;
+    return read(find(path).share, path, offset);
+  }
+
+  private static byte[] read(Share share, String path, long offset)
+      throws IOException, InterruptedException {
     for (int tries = 1; ; tries++) {
       try {
         return share.ask(READ, Map.of("file", path, "offset", "" + offset));

@@ -19,6 +19,7 @@ import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.backup.BackupBlock;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * The client of {@link CommandEndpoints}. The commands are idempotent, so they are retried until
@@ -30,6 +31,12 @@ record ShardCommands(ShardTable table, PeerClient peers) {
 
   <Q> void run(ShardReplica replica, Command<Q> command, Q question)
       throws BackupFailure, InterruptedException {
+    run(replica.shard(), Optional.of(replica), command, question);
+  }
+
+  /** Gives up early if this node's replica, where it has one, is sealed or stopped. */
+  <Q> void run(int shard, Optional<ShardReplica> replica, Command<Q> command, Q question)
+      throws BackupFailure, InterruptedException {
     ShardLeaders leaders = new ShardLeaders(table, peers.transport());
     Deadline deadline = Deadline.after(command.route().timeout());
     while (true) {
@@ -37,8 +44,7 @@ record ShardCommands(ShardTable table, PeerClient peers) {
       String failure;
       try {
         LeaderRequest request =
-            LeaderRequest.of(
-                replica.shard(), command.route().withTimeout(left), question, Repeat.SAFE);
+            LeaderRequest.of(shard, command.route().withTimeout(left), question, Repeat.SAFE);
         HttpReply reply =
             leaders.call(
                 request,
@@ -53,10 +59,11 @@ record ShardCommands(ShardTable table, PeerClient peers) {
       } catch (StoreUnavailable e) {
         failure = e.getMessage();
       }
-      if (!command.equals(CommandEndpoints.FREEZE) && replica.storage().isSealedOrReleased()) {
-        throw BackupFailure.beingSplit(replica.shard());
+      if (!command.equals(CommandEndpoints.FREEZE)
+          && replica.filter(own -> own.storage().isSealedOrReleased()).isPresent()) {
+        throw BackupFailure.beingSplit(shard);
       }
-      boolean isStopped = !table.localReplicas().contains(replica);
+      boolean isStopped = replica.filter(own -> !table.localReplicas().contains(own)).isPresent();
       if (isStopped || deadline.left().compareTo(PAUSE) < 0) {
         throw new BackupFailure(Kind.NOT_NOW, "the command failed on the leader: " + failure);
       }

@@ -7,6 +7,8 @@ import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.apply.SnapshotRequests;
 import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.api.BackgroundWork;
+import io.rafttsdb.storage.api.BackgroundWork.Permit;
 import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -38,11 +40,13 @@ final class ShareWriter {
 
   private final ShardCommands commands;
   private final DiskGauge disk;
+  private final BackgroundWork background;
   private final Semaphore turn = new Semaphore(1, true);
 
-  ShareWriter(ShardCommands commands, DiskGauge disk) {
+  ShareWriter(ShardCommands commands, DiskGauge disk, BackgroundWork background) {
     this.commands = commands;
     this.disk = disk;
+    this.background = background;
   }
 
   /** Captures the states. One share is held at a time, which bounds the memory. */
@@ -127,6 +131,11 @@ final class ShareWriter {
         long fromMs = state(shard.replica()).beginning().deletedUpToMs(steps);
         written.add(requireNonNull(tickets.get(shard.replica())).write(directory, head, fromMs));
         written = ShardBackup.withTurnsInFirst(written); // at once, which bounds the memory
+        if (extent == Backups.Extent.ALL) {
+          try (Permit _ = background.begin(BackgroundWork.Kind.BACKUP)) {
+            ExemplarBatches.append(directory, state(shard.replica()).exemplars());
+          }
+        }
       }
       Map<Integer, ShardBackup> byShard = new LinkedHashMap<>();
       for (int i = 0; i < shards.size(); i++) {

@@ -4,9 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.backup.BackupBlock;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
@@ -154,10 +157,22 @@ final class BackupDescriptionTest {
     assertThat(read)
         .isEqualTo(
             new BackupDescription(
-                "name", "cluster", "node", List.of(shard), state, List.of("earlier")));
+                "name", "cluster", "node", List.of(shard), state, List.of("earlier"), null));
     assertThat(read.toBytes()).isEqualTo(golden("backup-v4.json"));
     assertThat(BackupDescription.parseReceipt(golden("receipt.json"))).isEqualTo(dense);
     assertThat(BackupDescription.receiptOf(dense)).isEqualTo(golden("receipt.json"));
+  }
+
+  @Test
+  void exemplarsAreNamedWithoutALaterVersion() throws IOException {
+    Digest checksum = new Digest(1, 2, 3, 4);
+    BackupDescription backup = BACKUP.withExemplars(new ExemplarFile(7, checksum));
+
+    JsonNode json = JsonRecords.read(backup.toBytes(), JsonNode.class);
+    assertThat(json.required("exemplars"))
+        .hasToString("{\"sizeBytes\":7,\"checksum\":\"" + checksum + "\"}");
+    assertThat(json.required("version").asInt()).isOne();
+    assertThat(BackupDescription.parse(backup.toBytes())).isEqualTo(backup);
   }
 
   private static byte[] golden(String name) throws IOException {

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -121,10 +122,13 @@ final class Ledger {
           Value.of(0, histogram == null ? null : histogram.empty()));
     }
     if (sample.hasExemplar()) {
-      exemplars
-          .computeIfAbsent(sample.labels(), _ -> new HashSet<>())
-          .add(new Exemplar(Request.TRACE, sample.timestampMs(), sample.valueBits()));
+      Exemplar exemplar = new Exemplar(Request.TRACE, sample.timestampMs(), sample.valueBits());
+      sent(new SeriesExemplar(sample.labels(), exemplar));
     }
+  }
+
+  void sent(SeriesExemplar each) {
+    exemplars.computeIfAbsent(each.series(), _ -> new HashSet<>()).add(each.exemplar());
   }
 
   private void allow(Labels labels, long timestampMs, Value value) {

@@ -36,11 +36,13 @@ import io.rafttsdb.storage.api.Transaction.Condition;
 import io.rafttsdb.storage.api.Transaction.Outcome;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.compat.OldVersions;
+import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -87,6 +89,31 @@ record Operator(
     long upToMs = scrapers.nowMs();
     shards.forEach(shard -> shard.commit(new LogCommand.Restore(upToMs, upToMs - 1, "")));
     importBlock(upToMs);
+  }
+
+  /** Restores exemplars that are older than some written ones, also of a series without samples. */
+  void restoreExemplars() {
+    for (TwinShard shard : shards) {
+      List<Labels> series = new ArrayList<>();
+      exemplars(shard.leader()).forEach(each -> series.add(each.labels()));
+      series.add(Labels.of(Labels.METRIC_NAME, "gone", "instance", instance(), "pod", "p0"));
+      series.removeIf(labels -> !shardOf(labels).equals(shard));
+      List<SeriesExemplar> saved = new ArrayList<>();
+      for (Labels labels : series) {
+        long timestampMs = scrapers.nowMs() - chance.between(0, 6 * rangeMs);
+        saved.add(new SeriesExemplar(labels, new Exemplar(Request.TRACE, timestampMs, 0)));
+      }
+      saved.forEach(shard.ledger::sent);
+      boolean isKnown = shard.leader().clusterVersion() >= ClusterVersions.LATE_SAMPLES;
+      LogCommand command = new LogCommand.RestoreExemplars(saved);
+
+      assertThat(shard.commit(command).command())
+          .isInstanceOf(isKnown ? CommandResult.Done.class : CommandResult.Refused.class);
+
+      List<SeriesExemplars> once = exemplars(shard.leader());
+      shard.commit(command);
+      assertThat(exemplars(shard.leader())).as("exemplars after a repeat").isEqualTo(once);
+    }
   }
 
   /** Takes a Head into the future, as a clock does that is two days ahead for a moment. */

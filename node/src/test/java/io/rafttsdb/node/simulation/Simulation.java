@@ -29,6 +29,8 @@ final class Simulation implements Closeable {
   /** Enough for most seeds to rewind the Head, and to go on for a while. */
   private static final int STEPS_AFTER_WRONG_CLOCK = 40;
 
+  private static final int STEPS_AFTER_EXEMPLARS = 8;
+
   private final Chance chance;
   private final Coverage coverage;
   private final RandomSettings settings;
@@ -87,6 +89,9 @@ final class Simulation implements Closeable {
       operator.writeByWrongClock();
       steps(STEPS_AFTER_WRONG_CLOCK);
     }
+    // This comes last, so that the seeds which have found bugs keep their histories.
+    operator.restoreExemplars();
+    steps(STEPS_AFTER_EXEMPLARS);
     writes.commit();
     for (TwinShard shard : shards) {
       shard.restartTwin();

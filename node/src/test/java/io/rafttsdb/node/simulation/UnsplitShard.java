@@ -108,6 +108,10 @@ final class UnsplitShard {
     if (command instanceof LogCommand.RewindHead) {
       return false; // where it ends depends on the late samples of the siblings too
     }
+    if (command instanceof LogCommand.RestoreExemplars) {
+      require(command);
+      return !hasEvicted(child);
+    }
     if (result.command() instanceof CommandResult.Done) {
       followChange(command);
     }

@@ -117,7 +117,8 @@ public final class CommandApplier {
           LogCommand.Spare _,
           LogCommand.ImportBlock _,
           LogCommand.ConfirmImport _,
-          LogCommand.Restore _ ->
+          LogCommand.Restore _,
+          LogCommand.RestoreExemplars _ ->
           false;
     };
   }
@@ -194,6 +195,8 @@ public final class CommandApplier {
           reported(index, command, result(tsdb.confirmImport(lastPiece)));
       case LogCommand.Restore(long upToMs, long newestMs, String turns) ->
           reported(index, command, result(tsdb.restore(upToMs, newestMs, turns)));
+      case LogCommand.RestoreExemplars(var exemplars) ->
+          reported(index, command, result(tsdb.restoreExemplars(exemplars)));
       case LogCommand.SealShard(Seal seal) ->
           reported(index, command, result(tsdb.applySeal(seal, index)));
       case LogCommand.UnsealShard(Seal seal) -> reported(index, command, result(tsdb.unseal(seal)));

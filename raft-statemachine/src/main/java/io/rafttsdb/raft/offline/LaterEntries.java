@@ -69,6 +69,9 @@ final class LaterEntries {
       case LogCommand.DropExemplars(String tenant) -> {
         var _ = shard.dropExemplarsOf(tenant);
       }
+      case LogCommand.RestoreExemplars(var exemplars) -> {
+        var _ = shard.restoreExemplars(exemplars);
+      }
       case LogCommand.DropMetadata(String tenant) -> {
         var _ = shard.dropMetadataOf(tenant);
       }

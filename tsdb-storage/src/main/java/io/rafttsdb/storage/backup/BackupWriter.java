@@ -98,6 +98,12 @@ public final class BackupWriter {
     fetch(block, source, earlier, target);
   }
 
+  public void add(ExemplarFile exemplars, BackupSource source) throws IOException {
+    beforeRead.accept(exemplars.sizeBytes());
+    exemplars.copy(source, disk, work);
+    copiedBytes.addAndGet(exemplars.sizeBytes());
+  }
+
   /**
    * Adds a block in Prometheus's encoding and returns it; empty if all its samples are deleted. The
    * work is done in the backup directory, so the source needs no space for it.
@@ -394,8 +400,10 @@ public final class BackupWriter {
     Set<String> wanted =
         blocks.stream().map(block -> block.ulid().toString()).collect(Collectors.toSet());
     for (Path each : BlockFiles.list(work)) {
-      boolean isWanted = wanted.contains(BackupDirectory.nameOf(each));
-      disk.delete(isWanted ? each.resolve(BlockConverter.RECEIPT) : each);
+      if (!each.endsWith(ExemplarFile.NAME)) {
+        boolean isWanted = wanted.contains(BackupDirectory.nameOf(each));
+        disk.delete(isWanted ? each.resolve(BlockConverter.RECEIPT) : each);
+      }
     }
     return backups.publish(work, name, description);
   }

@@ -87,6 +87,13 @@ public final class ConversionTarget implements Closeable {
         backup.resolve(block.ulid().toString()), block.facts().checksum(), blockRangeMs, progress);
   }
 
+  /** Copies the exemplars of a backup, which must match its description. */
+  public void add(Path backup, ExemplarFile exemplars) throws IOException {
+    clearScratch();
+    exemplars.copy(new LocalSource(backup), disk, scratch);
+    disk.rename(scratch.resolve(ExemplarFile.NAME), root.resolve(ExemplarFile.NAME));
+  }
+
   private Optional<BackupBlock> convert(
       Path block, Digest checksum, long blockRangeMs, DoubleConsumer progress) throws IOException {
     Path tombstones = block.resolve(Block.TOMBSTONES);

@@ -38,4 +38,9 @@ public record LocalSource(Path backup) implements BackupSource {
   public InputStream open(Ulid block, String file) throws IOException {
     return Files.newInputStream(backup.resolve(block.toString()).resolve(file));
   }
+
+  @Override
+  public InputStream openExemplars() throws IOException {
+    return Files.newInputStream(backup.resolve(ExemplarFile.NAME));
+  }
 }

@@ -146,8 +146,8 @@ public record ApplyRules(int version) {
   }
 
   /**
-   * Whether two samples of any HA sender correct the interval that is assumed for a new series,
-   * and so shorten a new owner's wait. Before, only the owner's did, and a new owner waited by the
+   * Whether two samples of any HA sender correct the interval that is assumed for a new series, and
+   * so shorten a new owner's wait. Before, only the owner's did, and a new owner waited by the
    * estimate that held at its takeover.
    */
   public boolean guessesFirstInterval() {
@@ -180,6 +180,10 @@ public record ApplyRules(int version) {
    * they stayed.
    */
   public boolean deletesExemplars() {
+    return version >= ClusterVersions.LATE_SAMPLES;
+  }
+
+  public boolean allowsRestoringExemplars() {
     return version >= ClusterVersions.LATE_SAMPLES;
   }
 

@@ -10,8 +10,10 @@ import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -201,6 +203,24 @@ final class ExemplarBuffer {
       compact();
     }
     return Verdict.STORED;
+  }
+
+  /**
+   * Returns a buffer as if these and the retained ones had arrived in the order of their times. So
+   * those of a backup evict no newer ones, whatever their order and however often they come.
+   */
+  ExemplarBuffer mergedWith(List<SeriesExemplar> others, int shards, TenantSettings tenants) {
+    List<SeriesExemplar> all = new ArrayList<>(count + others.size());
+    slice().forEach(all::add);
+    all.addAll(others);
+    all.sort(
+        Comparator.comparing(SeriesExemplar::exemplar, Exemplar.ORDER)
+            .thenComparing(SeriesExemplar::series));
+    ExemplarBuffer merged = new ExemplarBuffer(countMax, bytesMax);
+    for (SeriesExemplar each : all) {
+      Verdict _ = merged.add(each.series(), each.exemplar(), shards, tenants);
+    }
+    return merged;
   }
 
   /** Evicts all of a tenant's, and returns how many. */
@@ -485,6 +505,4 @@ final class ExemplarBuffer {
       return isWanted;
     }
   }
-
-  record SeriesExemplar(Labels series, Exemplar exemplar) {}
 }

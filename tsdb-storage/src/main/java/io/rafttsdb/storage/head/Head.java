@@ -23,6 +23,7 @@ import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;
@@ -338,6 +339,13 @@ public final class Head implements Closeable {
       contents.changedWithoutSamples();
       contents.digest.add(Kind.DROP_EXEMPLARS, dropped);
     }
+  }
+
+  public void restoreExemplars(List<SeriesExemplar> restored) {
+    contents.changedWithoutSamples();
+    contents.exemplars =
+        contents.exemplars.mergedWith(
+            restored, contents.exemplarSharers(), TenantSettings.in(contents.settings()));
   }
 
   public void dropExemplarsOf(String tenant) {

@@ -41,7 +41,7 @@ final class HeadContents {
   final ImmutableHeads immutableHeads = new ImmutableHeads(table, index);
   final OutOfOrderSeries outOfOrder;
   final StartZeroSeries startZeros = new StartZeroSeries(totals);
-  final ExemplarBuffer exemplars = new ExemplarBuffer();
+  ExemplarBuffer exemplars = new ExemplarBuffer();
   final DeletedSeries deleted = new DeletedSeries(this);
   final Births births = new Births();
   final HaSenders senders = new HaSenders();

@@ -19,6 +19,7 @@ import io.rafttsdb.storage.head.HeadSeriesView.CapturedChunk;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.storage.model.SharedMetadata;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,6 +28,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -207,6 +209,10 @@ public final class HeadSnapshot implements AutoCloseable {
 
   public List<SharedMetadata> metadata() {
     return state.metadata().forBackup();
+  }
+
+  public void forEachExemplar(Consumer<SeriesExemplar> action) {
+    state.exemplars().forEach(action);
   }
 
   public Optional<Seal> seal() {

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
-import io.rafttsdb.storage.head.ExemplarBuffer.SeriesExemplar;
 import io.rafttsdb.storage.head.ExemplarBuffer.Verdict;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SeriesExemplar;
 import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.HashMap;
