@@ -255,7 +255,7 @@ class ImportClusterTest {
       long index = cluster.leader().storage().publishedIndex();
       cluster.write(TestCluster.batch("a", 1, 2)); // not in it
       Path directory = Files.createDirectory(root.resolve("backup"));
-      ShardBackup backup = ticket.write(directory, Optional.of(new Ulid(2, 2)), Long.MIN_VALUE);
+      ShardBackup backup = ticket.write(directory, Optional.of(new Ulid(2, 2)));
       assertThat(backup.blocks()).singleElement().matches(b -> b.facts().samples() == 1);
       assertThat(backup.upToMs()).isEqualTo(TestCluster.START_MS + 1);
       assertThat(backup.index()).isPositive().isLessThanOrEqualTo(index);

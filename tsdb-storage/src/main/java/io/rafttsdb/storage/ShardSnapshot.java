@@ -105,13 +105,6 @@ public final class ShardSnapshot implements AutoCloseable {
         .write(Optional.of(headName));
   }
 
-  /** A backup with all samples, however old. */
-  public ShardBackup writeBackup(
-      long term, Path directory, Optional<Ulid> headName, RateLimiter writing, RateLimiter reading)
-      throws IOException, InterruptedException {
-    return writeBackup(term, directory, headName, Long.MIN_VALUE, writing, reading);
-  }
-
   /**
    * For a {@link Shard#snapshotForBackup}, whose blocks stay meanwhile: as {@link #writeBlocks}, at
    * bounded rates and within the {@link BlockLimits}, and describes what was written. Throws {@link
@@ -121,19 +114,12 @@ public final class ShardSnapshot implements AutoCloseable {
    * @param directory may have blocks of other shards. On the file system of the shard's blocks
    *     these are linked, elsewhere copied
    * @param headName empty to leave the Head out
-   * @param fromMs samples before this are left out
    */
   public ShardBackup writeBackup(
-      long term,
-      Path directory,
-      Optional<Ulid> headName,
-      long fromMs,
-      RateLimiter writing,
-      RateLimiter reading)
+      long term, Path directory, Optional<Ulid> headName, RateLimiter writing, RateLimiter reading)
       throws IOException, InterruptedException {
     List<BackupBlock> written = new ArrayList<>();
-    BlockExport export =
-        new BlockExport(head, blocks, disk, directory, writing::await).from(fromMs);
+    BlockExport export = new BlockExport(head, blocks, disk, directory, writing::await);
     Settings settings = head.settings();
     if (settings != null) {
       export = export.within(BlockLimits.of(settings, shards));

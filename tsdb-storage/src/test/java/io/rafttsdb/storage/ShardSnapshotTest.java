@@ -57,8 +57,13 @@ class ShardSnapshotTest {
       try (ShardSnapshot snapshot = shard.tsdb().snapshotForBackup()) {
         Optional<Ulid> head = Optional.of(BlockShard.ulid(9));
         long samples = 0;
-        for (BackupBlock each :
-            snapshot.writeBackup(1, backup, head, fromMs, rate, rate).blocks()) {
+        ShardBackup written = snapshot.writeBackup(1, backup, head, rate, rate);
+        for (Ulid early : written.blocksBefore(fromMs)) {
+          ShardFiles.backups(root).deleteBefore(backup, early, fromMs);
+        }
+        assertThat(backup.toFile().list()).hasSameSizeAs(written.from(fromMs).blocks());
+        for (BackupBlock each : written.from(fromMs).blocks()) {
+          assertThat(each.damageIn(backup)).isEmpty();
           samples += visibleSamples(backup, each);
         }
         assertThat(samples).isEqualTo(kept);
@@ -71,9 +76,8 @@ class ShardSnapshotTest {
     try (Block block = Block.open(backup.resolve(described.ulid().toString()))) {
       return new Compactor(new LocalDisk(), root, Pace.UNBOUNDED)
           .build(described.ulid(), block, described.minMs(), described.endMs(), List.of())
-          .orElseThrow()
-          .stats()
-          .samples();
+          .map(meta -> meta.stats().samples())
+          .orElse(0L);
     }
   }
 

@@ -124,6 +124,7 @@ public final class BackupEndpoints {
     jobs.offer(
         ShardJob.BACKUP,
         (shards, order) -> backups.writeShare(fit(ReadyShards.of(table)), shards, order));
+    jobs.offer(ShardJob.TRIM, (_, order) -> backups.trimShare(order));
     jobs.offer(ShardJob.KNOWN, asAdmin(imports::answerKnown));
     jobs.offer(ShardJob.RESTORE, asAdmin(imports::answerRestore));
     jobs.offer(ShardJob.IMPORT, asAdmin(imports::answerImport));

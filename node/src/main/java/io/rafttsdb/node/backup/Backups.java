@@ -41,7 +41,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -337,24 +336,10 @@ public final class Backups {
       throw new BackupFailure(Kind.NOT_NOW, "another backup is being made on this node");
     }
     try {
-      return jobs.acrossSplits(shards -> {
-        BackupBeginning beginning = new BackupBeginning(heldBeginnings(shards));
-        Optional<BackupDescription> made;
-        do {
-          made = attempt(into, shards, extent, beginning);
-        } while (made.isEmpty());
-        return made.get();
-      });
+      return jobs.acrossSplits(shards -> attempt(into, shards, extent));
     } finally {
       exclusive.release();
     }
-  }
-
-  private static List<Beginning> heldBeginnings(ShardMap shards) {
-    return shards.routes().shards().stream()
-        .flatMap(shard -> shards.replica(shard).stream())
-        .map(replica -> replica.storage().manifest().beginning())
-        .toList();
   }
 
   /**
@@ -368,31 +353,24 @@ public final class Backups {
         + HexFormat.of().toHexDigits(random, 13);
   }
 
-  /** Empty if the backup must be written again, with what {@code beginning} has learned. */
-  private Optional<BackupDescription> attempt(
-      BackupDirectory into, ShardMap shards, Extent extent, BackupBeginning beginning)
+  private BackupDescription attempt(BackupDirectory into, ShardMap shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     String name = name(clock.instant(), shards.home().newUlid().low());
     Path blocks = into.begin(name);
     RemoteShares remote = new RemoteShares();
     gathering = remote;
     try {
-      List<RetentionStep> steps = beginning.steps();
       List<Written> shares =
           jobs.run(
               shards,
-              local -> writeOwn(shards, local, blocks, extent, steps),
+              local -> writeOwn(shards, local, blocks, extent),
               holder ->
-                  remote.order(
-                      holder, new ShardJob.ShareOrder(shards.home().newUlid(), extent, steps)));
-      if (!beginning.accepts(shares.stream().flatMap(each -> each.beginnings.stream()).toList())) {
-        remote.close();
-        into.abandon(name);
-        return Optional.empty();
-      }
+                  remote.order(holder, new ShardJob.ShareOrder(shards.home().newUlid(), extent)));
+      Map<Integer, ShardBackup> byShard = withOneBeginning(shares, blocks, remote);
       remote.appendExemplarsTo(blocks);
       BackupDescription description =
-          describe(name, shards, shares).withExemplars(ExemplarBatches.finish(blocks));
+          describe(name, shards, byShard, shares.getFirst().state)
+              .withExemplars(ExemplarBatches.finish(blocks));
       byte[] bytes = description.toBytes();
       if (bytes.length > BackupDescription.BYTES_MAX) {
         throw new IOException(
@@ -405,7 +383,7 @@ public final class Backups {
       if (!remote.isEmpty()) {
         remoteShares.put(name, remote);
       }
-      return Optional.of(description);
+      return description;
     } catch (BackupFailure | IOException | InterruptedException | RuntimeException e) {
       remote.close();
       into.abandon(name);
@@ -415,17 +393,67 @@ public final class Backups {
     }
   }
 
-  /** One node's share, by shard number. Only this node's has the state. */
+  /**
+   * One node's share, by shard number. Only this node's has the state, and one of release 0.4.0 has
+   * no beginnings.
+   */
   record Written(
-      Map<Integer, ShardBackup> shards, List<Beginning> beginnings, @Nullable BackupState state) {}
+      Map<Integer, ShardBackup> shards,
+      Map<Integer, Beginning> beginnings,
+      @Nullable BackupState state) {}
+
+  /**
+   * Makes each written shard take the steps of retention that any other had taken, or the backup's
+   * oldest sums would lack series. Waiting for a shard would not do: it can lag for long, as with a
+   * split vote.
+   */
+  private Map<Integer, ShardBackup> withOneBeginning(
+      List<Written> shares, Path backup, RemoteShares remote)
+      throws BackupFailure, IOException, InterruptedException {
+    Map<Integer, ShardBackup> byShard = new HashMap<>();
+    Map<Integer, Beginning> beginnings = new HashMap<>();
+    for (Written share : shares) {
+      byShard.putAll(share.shards);
+      beginnings.putAll(share.beginnings);
+    }
+    List<RetentionStep> steps = Beginning.stepsToFollow(beginnings.values());
+    for (Map.Entry<Integer, Beginning> each : beginnings.entrySet()) {
+      long fromMs = each.getValue().deletedUpToMs(steps);
+      ShardBackup shard = requireNonNull(byShard.get(each.getKey()));
+      List<Ulid> early = shard.blocksBefore(fromMs);
+      if (early.stream().anyMatch(remote::has)) {
+        remote.trim(early, fromMs);
+      } else {
+        trim(backup, early, fromMs);
+      }
+      byShard.put(each.getKey(), shard.from(fromMs));
+    }
+    return byShard;
+  }
+
+  private void trim(Path backup, List<Ulid> blocks, long fromMs)
+      throws IOException, InterruptedException {
+    for (Ulid block : blocks) {
+      try (Permit _ = background.begin(BackgroundWork.Kind.BACKUP)) {
+        directory.deleteBefore(backup, block, fromMs);
+      }
+    }
+  }
+
+  /** For {@link RemoteShares#trim} on another node. Returns the files that the share has then. */
+  AdminAnswer.FileSizes trimShare(ShardJob.TrimOrder order)
+      throws IOException, InterruptedException {
+    String name = shareName(order.id());
+    trim(find(name), order.blocks(), order.fromMs());
+    return new AdminAnswer.FileSizes(files(name));
+  }
 
   /**
    * Shard 0's entry comes after the request. If the table still lists the same shards there, no
    * child of theirs had taken a write by then, and shard 0 had not released its series. So these
    * shards have all that the backup promises, even if they are sealed or replaced afterwards.
    */
-  private Written writeOwn(
-      ShardMap shards, List<HeldShard> local, Path blocks, Extent extent, List<RetentionStep> steps)
+  private Written writeOwn(ShardMap shards, List<HeldShard> local, Path blocks, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     List<ShardReplica> replicas =
         Stream.concat(Stream.of(shards.home()), local.stream().map(HeldShard::replica)).toList();
@@ -434,16 +462,15 @@ public final class Backups {
         throw new BackupFailure(Kind.NOT_NOW, "a shard was split as the backup began; try again");
       }
       return new Written(
-          frozen.write(local, blocks, extent, steps),
+          frozen.write(local, blocks, extent),
           frozen.beginnings(local),
           BackupState.of(frozen.state(shards.home())));
     }
   }
 
-  private static BackupDescription describe(String name, ShardMap shards, List<Written> shares)
+  private static BackupDescription describe(
+      String name, ShardMap shards, Map<Integer, ShardBackup> byShard, @Nullable BackupState state)
       throws IOException {
-    Map<Integer, ShardBackup> byShard = new HashMap<>();
-    shares.forEach(share -> byShard.putAll(share.shards));
     List<ShardBackup> inOrder =
         shards.routes().shards().stream().map(shard -> requireNonNull(byShard.get(shard))).toList();
     return new BackupDescription(
@@ -451,7 +478,7 @@ public final class Backups {
         shards.clusterId().toString(),
         shards.self().name(),
         ShardBackup.withTurnsInFirst(inOrder),
-        shares.getFirst().state);
+        state);
   }
 
   private void gather(BackupDescription backup, RemoteShares remote)
@@ -489,15 +516,14 @@ public final class Backups {
     try (ShareWriter.Frozen frozen =
         writer.freeze(local.stream().map(HeldShard::replica).toList())) {
       Path blocks = staged.begin(name);
-      List<ShardBackup> written =
-          List.copyOf(frozen.write(local, blocks, extent, order.steps()).values());
+      List<ShardBackup> written = List.copyOf(frozen.write(local, blocks, extent).values());
       BackupDescription share =
           new BackupDescription(
                   name, shards.clusterId().toString(), shards.self().name(), written, null)
               .withExemplars(ExemplarBatches.finish(blocks));
       var _ = staged.publish(name, share.toBytes());
       pulled.add(name, "");
-      return new ShardJob.Share(share, files(name), frozen.beginnings(local));
+      return new ShardJob.Share(share, files(name), List.copyOf(frozen.beginnings(local).values()));
     } finally {
       staged.abandon(name);
     }

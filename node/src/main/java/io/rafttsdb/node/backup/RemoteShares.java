@@ -10,6 +10,7 @@ import io.rafttsdb.storage.backup.BackupDirectory;
 import io.rafttsdb.storage.backup.BackupSource;
 import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.backup.ShardBackup;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
@@ -72,21 +73,36 @@ final class RemoteShares implements BackupSource, AutoCloseable {
     shares.add(share);
     List<ShardBackup> written = answer.description().shards();
     Map<Integer, ShardBackup> byShard = new HashMap<>();
+    Map<Integer, Beginning> beginnings = new HashMap<>();
     for (int i = 0; i < holder.shards().size(); i++) {
       byShard.put(holder.shards().get(i), written.get(i));
+      if (!answer.beginnings().isEmpty()) {
+        beginnings.put(holder.shards().get(i), answer.beginnings().get(i));
+      }
     }
-    answer
-        .files()
-        .forEach((file, sizeBytes) -> {
-          if (file.contains("/")) {
-            files.put(file, new ShareFile(share, sizeBytes));
-          }
-        });
+    setFiles(share, answer.files());
     ExemplarFile ofShare = answer.description().exemplars();
     if (ofShare != null) {
       exemplars.put(share, ofShare);
     }
-    return new Backups.Written(byShard, answer.beginnings(), null);
+    return new Backups.Written(byShard, beginnings, null);
+  }
+
+  private void setFiles(Share share, Map<String, Long> sizes) {
+    files.values().removeIf(file -> file.share.equals(share));
+    sizes.forEach((file, sizeBytes) -> {
+      if (file.contains("/")) {
+        files.put(file, new ShareFile(share, sizeBytes));
+      }
+    });
+  }
+
+  /** Has the samples before a time deleted from some blocks, which are all of one share. */
+  void trim(List<Ulid> blocks, long fromMs)
+      throws BackupFailure, IOException, InterruptedException {
+    Share share = find(blocks.getFirst() + "/index").share;
+    var order = new ShardJob.TrimOrder(share.id, blocks, fromMs);
+    setFiles(share, share.holder.withoutShards().run(ShardJob.TRIM, order).files());
   }
 
   /** A backup has one file for the exemplars of all shards, which this node holds. */

@@ -2,7 +2,6 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.text.JsonRecords.MayBeAbsent;
 import io.rafttsdb.storage.manifest.Beginning;
-import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +13,8 @@ record ShardJob<A extends Record, R extends Record>(
 
   static final ShardJob<ShareOrder, Share> BACKUP =
       new ShardJob<>("backup", ShareOrder.class, Share.class);
+  static final ShardJob<TrimOrder, AdminAnswer.FileSizes> TRIM =
+      new ShardJob<>("trim", TrimOrder.class, AdminAnswer.FileSizes.class);
   static final ShardJob<ImportId, Known> KNOWN =
       new ShardJob<>("known", ImportId.class, Known.class);
   static final ShardJob<RestoreOrder, Nothing> RESTORE =
@@ -29,12 +30,10 @@ record ShardJob<A extends Record, R extends Record>(
 
   record Nothing() {}
 
-  /** The shards are written as if they had taken these {@code steps}. Release 0.4.0 has none. */
-  record ShareOrder(Ulid id, Backups.Extent extent, @MayBeAbsent List<RetentionStep> steps) {
-    ShareOrder {
-      steps = Objects.requireNonNullElse(steps, List.of());
-    }
-  }
+  record ShareOrder(Ulid id, Backups.Extent extent) {}
+
+  /** The samples before {@code fromMs} are to go from these blocks of the share {@code id}. */
+  record TrimOrder(Ulid id, List<Ulid> blocks, long fromMs) {}
 
   /** {@code beginnings} has that of each shard at its entry; release 0.4.0 sends none. */
   record Share(

@@ -13,7 +13,6 @@ import io.rafttsdb.storage.backup.ShardBackup;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
-import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -107,16 +106,15 @@ final class ShareWriter {
       return requireNonNull(tickets.get(replica)).state();
     }
 
-    List<Beginning> beginnings(List<HeldShard> shards) {
-      return shards.stream().map(shard -> state(shard.replica()).beginning()).toList();
+    /** By shard number, in the given order. */
+    Map<Integer, Beginning> beginnings(List<HeldShard> shards) {
+      Map<Integer, Beginning> byShard = new LinkedHashMap<>();
+      shards.forEach(shard -> byShard.put(shard.number(), state(shard.replica()).beginning()));
+      return byShard;
     }
 
-    /**
-     * Writes the shards as if they had taken these steps of retention. Returns what was written by
-     * shard number, in the given order.
-     */
-    Map<Integer, ShardBackup> write(
-        List<HeldShard> shards, Path directory, Backups.Extent extent, List<RetentionStep> steps)
+    /** Returns what was written by shard number, in the given order. */
+    Map<Integer, ShardBackup> write(List<HeldShard> shards, Path directory, Backups.Extent extent)
         throws BackupFailure, IOException, InterruptedException {
       requireRoom(
           shards.stream().mapToLong(ShareWriter::inheritedBytes).sum(),
@@ -128,8 +126,7 @@ final class ShareWriter {
             extent == Backups.Extent.ALL
                 ? Optional.of(shard.replica().newUlid())
                 : Optional.empty();
-        long fromMs = state(shard.replica()).beginning().deletedUpToMs(steps);
-        written.add(requireNonNull(tickets.get(shard.replica())).write(directory, head, fromMs));
+        written.add(requireNonNull(tickets.get(shard.replica())).write(directory, head));
         written = ShardBackup.withTurnsInFirst(written); // at once, which bounds the memory
         if (extent == Backups.Extent.ALL) {
           try (Permit _ = background.begin(BackgroundWork.Kind.BACKUP)) {

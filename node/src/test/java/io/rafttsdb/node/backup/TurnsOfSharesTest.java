@@ -10,7 +10,6 @@ import io.rafttsdb.testing.Slow;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Base64;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,7 +45,7 @@ final class TurnsOfSharesTest {
       var _ = holder.run(ShardJob.RESTORE, new ShardJob.RestoreOrder(1000, 999, turns));
 
       try (RemoteShares remote = new RemoteShares()) {
-        var order = new ShardJob.ShareOrder(map.home().newUlid(), Backups.Extent.ALL, List.of());
+        var order = new ShardJob.ShareOrder(map.home().newUlid(), Backups.Extent.ALL);
         var shards = remote.order(holder, order).shards().values();
         assertThat(shards).hasSize(SHARDS);
         assertThat(shards.stream().map(ShardBackup::turns).filter(each -> !each.isEmpty()))

@@ -66,7 +66,7 @@ public final class SnapshotRequests {
     }
 
     /** Writes the state, after {@link #await}, as {@link ShardSnapshot#writeBackup} does. */
-    public ShardBackup write(Path directory, Optional<Ulid> headName, long fromMs)
+    public ShardBackup write(Path directory, Optional<Ulid> headName)
         throws IOException, InterruptedException {
       try (Permit _ = background.begin(Kind.BACKUP)) {
         return snapshot
@@ -75,7 +75,6 @@ public final class SnapshotRequests {
                 term,
                 directory,
                 headName,
-                fromMs,
                 background.writing(Kind.BACKUP),
                 background.reading(Kind.BACKUP));
       }

@@ -1,5 +1,7 @@
 package io.rafttsdb.storage.backup;
 
+import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.block.Tombstones;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.BlockFiles;
@@ -99,6 +101,22 @@ public final class BackupDirectory {
     Path work = temporary(name);
     return new BackupWriter(work, work, this, disk, beforeRead)
         .addConverted(block, source, Optional.empty());
+  }
+
+  /**
+   * Deletes the samples before a time from a block of a backup that nobody reads yet. The block
+   * goes if it has no later ones, and otherwise gets tombstones, which its checksum does not cover.
+   * Idempotent.
+   */
+  public void deleteBefore(Path backup, Ulid block, long fromMs) throws IOException {
+    Path directory = backup.resolve(block.toString());
+    if (!Files.exists(directory) || Block.readMeta(directory).endMs() <= fromMs) {
+      disk.delete(directory);
+      return;
+    }
+    try (Block opened = Block.open(directory)) {
+      opened.deleteIn(directory, disk, Tombstones.of(List.of(), Long.MIN_VALUE, fromMs - 1));
+    }
   }
 
   private Path temporary(String name) {

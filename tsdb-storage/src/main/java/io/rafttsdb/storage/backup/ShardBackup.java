@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -82,6 +83,19 @@ public record ShardBackup(
   /** The shard's block range, or the default one if it has no settings yet. */
   public long blockRangeMs() {
     return settings == null ? Settings.BLOCK_RANGE_DEFAULT_MS : settings.blockRangeMs();
+  }
+
+  /** The names of the blocks that begin before a time. */
+  public List<Ulid> blocksBefore(long timeMs) {
+    return blocks.stream().filter(block -> block.minMs() < timeMs).map(BackupBlock::ulid).toList();
+  }
+
+  /** Without the blocks that end by this time. */
+  public ShardBackup from(long timeMs) {
+    return withBlocks(
+        blocks.stream()
+            .filter(block -> block.endMs() > timeMs)
+            .collect(Collectors.toMap(BackupBlock::ulid, block -> block)));
   }
 
   /** Replaces each block by the one of its name, and drops those that have none. */

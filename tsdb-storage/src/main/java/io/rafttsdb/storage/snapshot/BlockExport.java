@@ -52,7 +52,6 @@ public final class BlockExport {
   private final Blocks blocks;
   private final Compactor compactor;
   private @Nullable BlockLimits limits;
-  private long fromMs = Long.MIN_VALUE;
   private final List<Ulid> written = new ArrayList<>();
   private final Set<Ulid> linked = new HashSet<>();
 
@@ -73,12 +72,6 @@ public final class BlockExport {
     return this;
   }
 
-  /** Leaves out the samples before this time, as a step of retention would. */
-  public BlockExport from(long timeMs) {
-    fromMs = timeMs;
-    return this;
-  }
-
   /**
    * Returns the names of the blocks, in manifest order.
    *
@@ -88,10 +81,7 @@ public final class BlockExport {
    */
   public List<Ulid> write(Optional<Ulid> headName) throws IOException, InterruptedException {
     for (ManifestPart part : head.manifest().parts()) {
-      if (part.endMs() <= fromMs) {
-        continue;
-      }
-      List<BlockDelete> pending = deletesOf(part);
+      List<BlockDelete> pending = head.manifest().deletesOf(part);
       if (!export(part.ulid(), new PartDeletes(pending))) {
         exportParents(part, pending);
       }
@@ -101,17 +91,6 @@ public final class BlockExport {
       build(headName.get(), head.samples(), minMs, head.stats().maxMs() + 1);
     }
     return List.copyOf(written);
-  }
-
-  private List<BlockDelete> deletesOf(ManifestPart part) {
-    List<BlockDelete> pending = new ArrayList<>(head.manifest().deletesOf(part));
-    if (part.minMs() < fromMs) {
-      // The number goes into the name of an inherited block, so no other delete may have it.
-      long number = (fromMs & Long.MAX_VALUE) | 1L << 62;
-      pending.add(
-          new BlockDelete(number, List.of(), Long.MIN_VALUE, fromMs - 1, BlockDelete.Cause.FILTER));
-    }
-    return pending;
   }
 
   /**
@@ -228,12 +207,8 @@ public final class BlockExport {
     return compactor.writing(encoding, Objects.requireNonNull(head.settings()).blockRangeMs());
   }
 
-  private void build(Ulid ulid, BlockReader source, long oldestMs, long endMs)
+  private void build(Ulid ulid, BlockReader source, long minMs, long endMs)
       throws IOException, InterruptedException {
-    if (endMs <= fromMs) {
-      return;
-    }
-    long minMs = Math.max(oldestMs, fromMs);
     Pieces pieces = new Pieces(ulid, source);
     BlockLimits wanted = limits;
     if (wanted == null) {

@@ -12,9 +12,12 @@ import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ClusterRetention;
@@ -23,6 +26,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.Slow;
+import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,15 +88,24 @@ final class RetentionAcrossNodesTest {
       limit(nodes, bytes / 2);
       awaitBeginning(nodes, 6);
 
-      long beginningMs = startMs + 8 * HOUR_MS;
+      // The step passes one block, and the first of the two hours in the next.
+      long blockMs = startMs + 8 * HOUR_MS;
+      long beginningMs = blockMs + HOUR_MS;
       // The other shard does not follow, as if it had a split vote.
       IntStream.range(0, NODES).forEach(nodes::stopRetention);
       List<Integer> shards = nodes.shards(0).routes().shards();
       step(nodes, shards.getFirst(), beginningMs);
       for (int node = 0; node < NODES; node++) { // with either shard, or both
-        assertThat(backUp(nodes, node).shards())
+        Path backup = backUp(nodes, node);
+        BackupDescription description = BackupDescription.read(backup);
+        assertThat(description.shards())
             .extracting(shard -> shard.blocks().getFirst().minMs())
-            .containsExactly(beginningMs, beginningMs);
+            .containsExactly(blockMs, blockMs);
+        assertThat(backup.toFile().list()).hasSize(description.blocks().size() + 1);
+        assertThat(description.blocks()).allMatch(block -> block.damageIn(backup).isEmpty());
+        assertThat(visibleSamples(backup, description.blocks(), directory.resolve("read" + node)))
+            .as("all series from hour 9 on")
+            .isEqualTo(SERIES * (HOURS + 1 - 9));
       }
 
       int late = shards.getLast();
@@ -106,6 +119,18 @@ final class RetentionAcrossNodesTest {
       assertThat(nodes.get(0, "/api/v1/query?query=imported&time=" + olderMs / 1000).body())
           .contains("\"7\"]");
     }
+  }
+
+  /** A conversion carries out the tombstones. */
+  private static long visibleSamples(Path backup, List<BackupBlock> blocks, Path scratch)
+      throws IOException {
+    long samples = 0;
+    try (var target = ShardFiles.convertInto(scratch, BlockEncoding.DENSE)) {
+      for (BackupBlock block : blocks) {
+        samples += target.add(backup, block, 2 * HOUR_MS, _ -> {}).orElseThrow().facts().samples();
+      }
+    }
+    return samples;
   }
 
   /** Imports one sample, so that no other shard gets a part. */
@@ -155,12 +180,12 @@ final class RetentionAcrossNodesTest {
         });
   }
 
-  private static BackupDescription backUp(NodesInProcess nodes, int node) throws Exception {
+  private static Path backUp(NodesInProcess nodes, int node) throws Exception {
     var answer = nodes.post(node, "/api/v1/admin/tsdb/snapshot", new byte[0]);
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
     String name =
         JsonRecords.readData(answer.body().getBytes(UTF_8), AdminAnswer.Named.class).name();
-    return BackupDescription.read(nodes.dataOf(node).resolve(DataDirectory.BACKUPS).resolve(name));
+    return nodes.dataOf(node).resolve(DataDirectory.BACKUPS).resolve(name);
   }
 
   private void writeHistory(NodesInProcess nodes) {
