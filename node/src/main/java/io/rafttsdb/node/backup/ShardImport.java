@@ -293,8 +293,9 @@ final class ShardImport {
           BlockStaging staging =
               BlockStaging.of(
                   shard, piece.ulid(), node -> stager.stage(node, shard.replica(), piece));
-          staging.awaitMajority();
+          // Staged copies expire, so the majority is counted after a slow leader has its own.
           copyToLeader(shard.replica(), piece);
+          staging.awaitMajority();
           unproposed.remove(piece);
           commands.run(shard.replica(), CommandEndpoints.ENTER, piece);
           // The voters may have changed just before the entry. This also waits until the entry is
