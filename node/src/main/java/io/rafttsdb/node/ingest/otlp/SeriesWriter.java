@@ -130,9 +130,7 @@ final class SeriesWriter {
     prepareSamples(point, metric.kind == MetricName.Kind.COUNTER);
     labels.begin(out, metric.nameLabel(Part.PLAIN));
     sample(point.valueBits());
-    if (metric.kind != MetricName.Kind.GAUGE) { // as Prometheus does
-      exemplars(point.exemplars);
-    }
+    exemplars(point.exemplars);
     out.endSeries();
   }
 

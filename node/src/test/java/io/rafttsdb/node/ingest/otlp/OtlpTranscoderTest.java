@@ -199,6 +199,17 @@ final class OtlpTranscoderTest {
   }
 
   @Test
+  void gaugesKeepTheirExemplars() throws Exception {
+    RawRequest point = number(T, 7).field(5, exemplar(T, 3, "01"));
+    byte[] request =
+        OtlpRequest.of(resource(), gauge("g", "", point), sum("queue", "", 2, false, point));
+    assertThat(transcode(request))
+        .contains(
+            "{__name__=\"g\"} # {trace_id=01} 3.0 @" + T,
+            "{__name__=\"queue\"} # {trace_id=01} 3.0 @" + T);
+  }
+
+  @Test
   void cumulativeMetricsOfAnSdkCarryTheirStartTime() throws Exception {
     long start = (T - 60_000) * OtlpRequest.MS;
     RawRequest quantile = new RawRequest().fixed64(1, Double.doubleToRawLongBits(0.5));
