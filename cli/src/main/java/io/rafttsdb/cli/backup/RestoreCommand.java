@@ -198,7 +198,10 @@ public final class RestoreCommand implements Callable<Integer> {
     try {
       if (Files.exists(directory.resolve(BackupDirectory.DESCRIPTION))) {
         BackupSource source = chosen.source(Progress.hidden(console.command()));
-        Optional<String> damage = file.damageIn(source);
+        Optional<String> damage =
+            chosen.place().directory().isPresent()
+                ? file.damageIn(directory)
+                : file.damageIn(source);
         if (damage.isPresent()) {
           return damage;
         }

@@ -378,6 +378,10 @@ final class RestoreCommandTest {
         .contains("exemplars: failed", "not done");
     assertThat(ran(fresh, "restore", "--from", made, "--accept-loss"))
         .contains("exemplars: not restored");
+    Files.createDirectory(file); // reading it fails, as with a bad sector
+    assertThat(ran(fresh, "restore", "--from", made, "--accept-loss"))
+        .contains("exemplars: not restored", "block 2 of 2");
+    assertThat(fresh.post(0, onNode, new byte[0]).statusCode()).isEqualTo(422);
     assertThat(exemplars(fresh, "y")).isEqualTo(exemplars(source, "y"));
   }
 

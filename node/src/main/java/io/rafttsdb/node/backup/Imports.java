@@ -182,12 +182,11 @@ final class Imports {
     if (file == null) {
       return;
     }
-    LocalSource source = new LocalSource(directory);
-    Optional<String> damage = file.damageIn(source);
+    Optional<String> damage = file.damageIn(directory);
     if (damage.isPresent()) {
       throw new BackupFailure(Kind.REFUSED, damage.get());
     }
-    try (InputStream content = source.openExemplars()) {
+    try (InputStream content = new LocalSource(directory).openExemplars()) {
       ExemplarBatches.forEach(content, this::restoreBatch);
     }
   }

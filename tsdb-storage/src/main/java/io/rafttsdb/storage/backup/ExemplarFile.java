@@ -50,6 +50,15 @@ public record ExemplarFile(long sizeBytes, Digest checksum) {
     }
   }
 
+  /** Says what is wrong with it in a backup on this machine, which may be that it is unreadable. */
+  public Optional<String> damageIn(Path backup) {
+    try {
+      return damageIn(new LocalSource(backup));
+    } catch (IOException e) {
+      return Optional.of(FailureText.of(e));
+    }
+  }
+
   /** Says what is wrong with it in a source. Throws if that can't be read. */
   public Optional<String> damageIn(BackupSource source) throws IOException {
     try {
