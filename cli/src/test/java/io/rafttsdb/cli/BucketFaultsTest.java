@@ -15,6 +15,7 @@ import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.node.config.BucketAddress;
 import io.rafttsdb.storage.backup.BackupBlock;
 import io.rafttsdb.storage.backup.BackupSource;
+import io.rafttsdb.storage.backup.ExemplarFile;
 import io.rafttsdb.storage.backup.LocalSource;
 import io.rafttsdb.testing.Slow;
 import java.io.ByteArrayInputStream;
@@ -138,7 +139,14 @@ final class BucketFaultsTest {
       throws IOException {
     BackupDescription made = BackupDescription.read(snapshot);
     byte[] description =
-        new BackupDescription(name(day), clusterId, made.node(), made.shards(), made.state())
+        new BackupDescription(
+                name(day),
+                clusterId,
+                made.node(),
+                made.shards(),
+                made.state(),
+                null,
+                made.exemplars())
             .toBytes();
     try (BucketStore store = store(endpoint)) {
       BackupCopies copies = copies(store, day);
@@ -324,6 +332,29 @@ final class BucketFaultsTest {
           .hasMessageContaining(name(2) + ": pruning has stopped");
     }
     assertThat(keys()).isEqualTo(before);
+  }
+
+  @Test
+  void exemplarsStayAsLongAsTheirBackup() throws Exception {
+    Path traced;
+    try (ImportCluster cluster = new ImportCluster(Files.createTempDirectory(root, "old"), 1, "")) {
+      cluster.writeTraced("head", 3);
+      traced = cluster.nodes.dataOf(0).resolve("backups/" + cluster.ran("snapshot").strip());
+    }
+    String checksum = ExemplarFile.of(traced.resolve(ExemplarFile.NAME)).checksum().toString();
+    for (int day = 1; day <= 3; day++) {
+      backUp(s3.endpoint, traced, day, 2);
+    }
+    String pins = "clusters/" + clusterId + "/tombstones/";
+    assertThat(keys())
+        .filteredOn(key -> key.endsWith(checksum))
+        .containsExactly(pins + name(2) + "/" + checksum, pins + name(3) + "/" + checksum);
+
+    assertThat(throughFaults("backups", "delete", url + "/" + name(3), "--yes").exitCode())
+        .isZero();
+    assertThat(keys()).noneMatch(key -> key.contains(name(3)));
+    assertThat(throughFaults("backups", "verify", url, "--latest").out())
+        .contains(name(2) + " is intact");
   }
 
   @Test
