@@ -47,6 +47,7 @@ public final class StartExchange implements AutoCloseable {
 
   private static final Duration PAUSE = Duration.ofMillis(250);
   private static final Duration PERIOD = Duration.ofSeconds(1);
+  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
   /** A copy of a running node's disk is detected when it is older than this. */
   private static final Duration BEAT_PERIOD = Duration.ofMinutes(10);
@@ -263,8 +264,9 @@ public final class StartExchange implements AutoCloseable {
     }
   }
 
+  /** Waits for the last round, which may write to the data directory. */
   @Override
   public void close() {
-    thread.close();
+    thread.closeWithin(CLOSE_LIMIT);
   }
 }

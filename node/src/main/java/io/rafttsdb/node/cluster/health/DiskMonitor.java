@@ -35,6 +35,7 @@ public final class DiskMonitor implements AutoCloseable {
 
   private static final Duration PAUSE_MIN = Duration.ofMillis(200);
   private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
+  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
   /** How fast other programs may fill the disk: 4 GiB a second. */
   private static final long FILL_BYTES_PER_MS = (4L << 30) / 1000;
@@ -133,7 +134,7 @@ public final class DiskMonitor implements AutoCloseable {
       }
       unreadable = false;
     } catch (IOException | RuntimeException e) {
-      if (!unreadable) {
+      if (!unreadable && !measuring.isClosed()) {
         log.warn("checking the free disk space of the data directory failed", e);
       }
       unreadable = true;
@@ -247,8 +248,9 @@ public final class DiskMonitor implements AutoCloseable {
     return new DiskReports(withRoom, withoutRoom, absent);
   }
 
+  /** Waits for the last round, which may write to the data directory. */
   @Override
   public void close() {
-    measuring.close();
+    measuring.closeWithin(CLOSE_LIMIT);
   }
 }

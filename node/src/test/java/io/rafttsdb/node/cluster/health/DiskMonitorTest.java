@@ -10,6 +10,7 @@ import io.rafttsdb.node.cluster.messages.NodeState;
 import io.rafttsdb.node.cluster.messages.ShardSummary;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
+import io.rafttsdb.raft.schedule.LoopFailures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,6 +59,40 @@ final class DiskMonitorTest {
   @AfterEach
   void close() {
     monitor.close();
+  }
+
+  /** A round may write the reserve file, and the directory is unlocked soon after the stop. */
+  @Test
+  void closingWaitsForTheRoundThatIsRunning() throws Exception {
+    Thread test = Thread.currentThread();
+    CountDownLatch began = new CountDownLatch(1);
+    AtomicBoolean hasEnded = new AtomicBoolean();
+    LongSupplier headBytes =
+        () -> {
+          Thread round = Thread.currentThread();
+          if (!round.equals(test)) {
+            began.countDown();
+            // The round outlasts its interrupt, until the closing thread waits.
+            while (!round.isInterrupted() || test.getState() == Thread.State.RUNNABLE) {
+              Thread.onSpinWait();
+            }
+            hasEnded.set(true);
+          }
+          return -1;
+        };
+    DiskMonitor running =
+        new DiskMonitor(
+            () -> freeBytes,
+            new DiskMonitor.Reserve(200, 50),
+            new Ballast(directory, new Random(1), () -> nowNanos),
+            gauge,
+            headBytes,
+            stops::add,
+            () -> nowNanos);
+    running.start(new LoopFailures());
+    began.await();
+    running.close();
+    assertThat(hasEnded.get()).isTrue();
   }
 
   private static Member member(String name) {
