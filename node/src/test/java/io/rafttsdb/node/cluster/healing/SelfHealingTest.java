@@ -27,11 +27,9 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -166,7 +164,7 @@ final class SelfHealingTest {
   void anOlderImageAMissingShardAndDamagedStartsAreHealed() throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(directory, 3, AT_ONCE + "shards = 2")) {
       start(nodes);
-      Set<String> incarnations = new HashSet<>(Set.of(stop(nodes, 2)));
+      String first = stop(nodes, 2);
       Path image = nodes.imageOf(2);
       nodes.start(2);
       nodes.awaitReady(2);
@@ -174,18 +172,18 @@ final class SelfHealingTest {
       DurableFiles.delete(nodes.dataOf(2));
       Files.move(image, nodes.dataOf(2));
       nodes.start(2);
-      incarnations.add(awaitHealed(nodes, 2));
+      String second = awaitHealed(nodes, 2);
+      assertThat(second).isNotEqualTo(first);
 
       nodes.stop(2);
       DurableFiles.delete(DataDirectory.shard(nodes.dataOf(2), 1));
       nodes.start(2);
-      incarnations.add(awaitHealed(nodes, 2));
+      assertThat(awaitHealed(nodes, 2)).as("only that shard is copied").isEqualTo(second);
 
       nodes.stop(2);
       corrupt(nodes.dataOf(2).resolve("starts"));
       nodes.start(2);
-      incarnations.add(awaitHealed(nodes, 2));
-      assertThat(incarnations).hasSize(4);
+      assertThat(awaitHealed(nodes, 2)).isNotIn(first, second);
     }
   }
 
