@@ -12,6 +12,7 @@ import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.SampleStream;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.testing.LiveFiles;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -208,12 +209,9 @@ final class DiskBenchmark {
   }
 
   private static long bytes(Path top, Predicate<String> isCounted) throws IOException {
-    try (Stream<Path> files = Files.walk(top)) {
-      return files
-          .filter(
-              file -> Files.isRegularFile(file) && isCounted.test(top.relativize(file).toString()))
-          .mapToLong(file -> file.toFile().length())
-          .sum();
-    }
+    return LiveFiles.below(top).stream()
+        .filter(file -> isCounted.test(top.relativize(file).toString()))
+        .mapToLong(file -> file.toFile().length())
+        .sum();
   }
 }

@@ -1,7 +1,7 @@
 package io.rafttsdb.bench;
 
+import io.rafttsdb.testing.LiveFiles;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** Counts the log bytes written under a directory, including files that are deleted later. */
 final class LogVolume {
@@ -46,10 +45,10 @@ final class LogVolume {
 
   private void look() {
     List<Path> files;
-    try (Stream<Path> walk = Files.walk(data)) {
-      files = walk.filter(contender::isLog).toList();
-    } catch (IOException | UncheckedIOException e) {
-      return; // a directory vanished during the walk; the next poll sees the rest
+    try {
+      files = LiveFiles.below(data).stream().filter(contender::isLog).toList();
+    } catch (IOException e) {
+      return; // The directory does not exist yet, so the next poll tries again.
     }
     for (Path file : files) {
       try {

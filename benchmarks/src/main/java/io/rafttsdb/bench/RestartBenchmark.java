@@ -1,8 +1,8 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.bench.RunningContender.Scrape;
+import io.rafttsdb.testing.LiveFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -10,7 +10,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * How long a system takes from the start of its process until it serves again, after it was written
@@ -150,12 +149,10 @@ final class RestartBenchmark {
   }
 
   private static double sizeMib(Path directory, Predicate<Path> counted) throws IOException {
-    long bytes = 0;
-    try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.filter(Files::isRegularFile).filter(counted).toList()) {
-        bytes += file.toFile().length(); // 0 if it has just been deleted
-      }
-    }
-    return bytes / MIB;
+    return LiveFiles.below(directory).stream()
+            .filter(counted)
+            .mapToLong(file -> file.toFile().length())
+            .sum()
+        / MIB;
   }
 }

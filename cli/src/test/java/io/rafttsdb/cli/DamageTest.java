@@ -17,6 +17,7 @@ import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.diagnosis.ReadsFile;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.testing.LiveFiles;
 import io.rafttsdb.testing.Scope;
 import io.rafttsdb.testing.Seeds;
 import io.rafttsdb.testing.Slow;
@@ -203,7 +204,7 @@ final class DamageTest {
         assertThat(kind.filesIn(copyOf(stop))).as("%s", kind).isNotEmpty();
         known.addAll(kind.filesIn(copyOf(stop)));
       }
-      assertThat(DataFiles.files(copyOf(stop))).isSubsetOf(known);
+      assertThat(LiveFiles.below(copyOf(stop))).isSubsetOf(known);
     }
   }
 

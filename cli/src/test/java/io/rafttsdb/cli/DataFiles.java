@@ -1,6 +1,7 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.node.activity.ActivityTracker;
+import io.rafttsdb.testing.LiveFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -53,7 +54,7 @@ final class DataFiles {
     }
 
     List<Path> filesIn(Path data) throws IOException {
-      return files(data).stream()
+      return LiveFiles.below(data).stream()
           .filter(file -> data.relativize(file).toString().matches(pattern))
           .toList();
     }
@@ -89,19 +90,13 @@ final class DataFiles {
     }
   }
 
-  static List<Path> files(Path root) throws IOException {
-    try (Stream<Path> all = Files.walk(root)) {
-      return all.filter(Files::isRegularFile).sorted().toList();
-    }
-  }
-
   /**
    * A hash of each file by its path. Locks have no content, and are made again where missing. The
    * list of running requests is no data either: every start moves it to the log.
    */
   static Map<Path, Integer> contents(Path root) throws IOException {
     Map<Path, Integer> contents = new TreeMap<>();
-    for (Path file : files(root)) {
+    for (Path file : LiveFiles.below(root)) {
       if (!file.toString().endsWith("lock") && !file.endsWith(ActivityTracker.FILE_NAME)) {
         contents.put(root.relativize(file), Arrays.hashCode(Files.readAllBytes(file)));
       }

@@ -8,6 +8,7 @@ import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.testing.LiveFiles;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,7 +98,7 @@ final class RepairCommandTest {
       cluster.nodes.stop(0);
       Path damaged = cluster.nodes.dataOf(0).resolve("shard-" + shard);
       DurableFiles.delete(damaged.resolve("snapshots"));
-      for (Path file : DataFiles.files(damaged)) {
+      for (Path file : LiveFiles.below(damaged)) {
         if (file.getFileName().toString().startsWith("log_")) {
           Files.delete(file);
         }
@@ -139,7 +140,7 @@ final class RepairCommandTest {
     try (ImportCluster cluster = new ImportCluster(directory, 1, "")) {
       cluster.ran("settings", "--yes", "retention_filter=a{}:7d");
       cluster.nodes.stop(0);
-      for (Path file : DataFiles.files(cluster.nodes.dataOf(0))) {
+      for (Path file : LiveFiles.below(cluster.nodes.dataOf(0))) {
         if (file.getFileName().toString().matches("log_.*|commit-mark")) {
           Files.delete(file);
         }

@@ -1,14 +1,10 @@
 package io.rafttsdb.jepsen;
 
+import io.rafttsdb.testing.LiveFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -99,27 +95,8 @@ public record RaftLogFiles(Path data, int shard) {
     return data.resolve("shard-" + shard).resolve(COMMIT_MARK);
   }
 
-  /** May miss files that a running node deletes or renames during the walk. */
   private List<Path> files() throws IOException {
-    List<Path> files = new ArrayList<>();
-    Files.walkFileTree(
-        data.resolve("shard-" + shard),
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-            files.add(file);
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult visitFileFailed(Path file, IOException problem)
-              throws IOException {
-            if (problem instanceof NoSuchFileException && Files.exists(data)) {
-              return FileVisitResult.CONTINUE;
-            }
-            throw problem;
-          }
-        });
-    return files;
+    Path directory = data.resolve("shard-" + shard);
+    return Files.exists(data) && !Files.exists(directory) ? List.of() : LiveFiles.below(directory);
   }
 }

@@ -24,6 +24,7 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.LiveFiles;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +36,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -233,9 +233,8 @@ class ImportClusterTest {
     Files.write(chunks, bytes);
     ShardReplica here = cluster.leader();
     assertThatThrownBy(() -> rewrite(here, foreignBlock(0))).isInstanceOf(IOException.class);
-    try (Stream<Path> files = Files.walk(root.resolve("cluster"))) {
-      assertThat(files.filter(file -> file.endsWith("meta.json"))).isEmpty();
-    }
+    assertThat(LiveFiles.below(root.resolve("cluster")))
+        .noneMatch(file -> file.endsWith("meta.json"));
     assertThatThrownBy(() -> rewrite(here, foreign)).isInstanceOf(IOException.class);
   }
 

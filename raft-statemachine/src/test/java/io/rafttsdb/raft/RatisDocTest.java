@@ -2,12 +2,12 @@ package io.rafttsdb.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.LiveFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -24,10 +24,9 @@ class RatisDocTest {
             .map(name -> name.group(1) + ".java")
             .toList();
 
-    try (Stream<Path> files = Files.walk(Path.of(".."))) {
-      assertThat(named)
-          .isNotEmpty()
-          .isSubsetOf(files.map(file -> String.valueOf(file.getFileName())).toList());
-    }
+    List<Path> files = LiveFiles.below(Path.of(".."));
+    assertThat(named)
+        .isNotEmpty()
+        .isSubsetOf(files.stream().map(file -> String.valueOf(file.getFileName())).toList());
   }
 }

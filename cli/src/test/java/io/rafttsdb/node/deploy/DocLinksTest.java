@@ -2,6 +2,7 @@ package io.rafttsdb.node.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.LiveFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,7 +11,6 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -128,11 +128,9 @@ final class DocLinksTest {
   }
 
   static List<Path> pages() throws IOException {
-    try (Stream<Path> files = Files.walk(DeployFiles.TOP)) {
-      return files
-          .filter(path -> path.toString().endsWith(".md"))
-          .filter(path -> !path.toString().matches(".*/(target|node_modules)/.*"))
-          .toList();
-    }
+    return LiveFiles.below(DeployFiles.TOP).stream()
+        .filter(path -> path.toString().endsWith(".md"))
+        .filter(path -> !path.toString().matches(".*/(target|node_modules)/.*"))
+        .toList();
   }
 }

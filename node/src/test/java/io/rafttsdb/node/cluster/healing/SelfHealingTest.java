@@ -17,6 +17,7 @@ import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.testing.LiveFiles;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
@@ -33,7 +34,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -327,8 +327,8 @@ final class SelfHealingTest {
    */
   private static Map<Path, Integer> hashes(Path data) throws IOException {
     Map<Path, Integer> hashes = new TreeMap<>();
-    try (Stream<Path> files = Files.walk(data)) {
-      for (Path file : files.filter(Files::isRegularFile).toList()) {
+    for (Path file : LiveFiles.below(data)) {
+      if (!file.endsWith("starts.tmp")) {
         hashes.put(file, file.endsWith("starts") ? 0 : Arrays.hashCode(Files.readAllBytes(file)));
       }
     }
