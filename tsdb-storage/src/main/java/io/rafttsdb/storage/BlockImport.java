@@ -60,7 +60,7 @@ import org.jspecify.annotations.Nullable;
 public final class BlockImport implements AutoCloseable {
 
   /** How long a staged block is kept for its entry to be committed. */
-  static final Duration STAGED_MAX = Duration.ofMinutes(30);
+  public static final Duration STAGED_MAX = Duration.ofMinutes(30);
 
   private final ForeignBlock foreign;
   private final List<ShardDirectory> shards;

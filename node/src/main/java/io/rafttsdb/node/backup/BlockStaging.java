@@ -4,12 +4,14 @@ import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
+import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,9 +31,12 @@ final class BlockStaging {
   private final Member self;
   private final Members members;
   private final Copier copier;
+  private final LongSupplier nanoClock;
 
   /** The members of whose voters a majority has the block. */
   private @Nullable Membership covered;
+
+  private long countBeganNanos;
 
   /** Reads the shard's members, with all changes that were committed before the call. */
   @FunctionalInterface
@@ -45,11 +50,12 @@ final class BlockStaging {
     void copyTo(Member node) throws IOException, InterruptedException;
   }
 
-  BlockStaging(Ulid block, Member self, Members members, Copier copier) {
+  BlockStaging(Ulid block, Member self, Members members, Copier copier, LongSupplier nanoClock) {
     this.block = block;
     this.self = self;
     this.members = members;
     this.copier = copier;
+    this.nanoClock = nanoClock;
   }
 
   static BlockStaging of(HeldShard shard, Ulid block, Copier copier) {
@@ -58,17 +64,21 @@ final class BlockStaging {
           shard.catchUp();
           return shard.replica().membership().present();
         };
-    return new BlockStaging(block, shard.replica().self(), members, copier);
+    return new BlockStaging(block, shard.replica().self(), members, copier, System::nanoTime);
   }
 
   /** Waits until a majority of the present voters has the block on disk, which may take hours. */
   void awaitMajority() throws BackupFailure, InterruptedException {
+    if (nanoClock.getAsLong() - countBeganNanos > BlockImport.STAGED_MAX.toNanos() / 2) {
+      covered = null; // A copy that was counted early may have expired before the entry.
+    }
     for (int round = 0; round < ROUNDS_MAX; round++) {
       Membership present = members.read();
       if (present.equals(covered)) {
         return;
       }
       if (present.settled()) {
+        countBeganNanos = nanoClock.getAsLong();
         copyToMajority(present.voters());
         covered = present;
       } else {

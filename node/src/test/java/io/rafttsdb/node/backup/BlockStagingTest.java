@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
+import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -19,6 +21,7 @@ final class BlockStagingTest {
 
   private final Set<String> down = ConcurrentHashMap.newKeySet();
   private final Set<String> withBlock = ConcurrentHashMap.newKeySet();
+  private final AtomicLong nowNanos = new AtomicLong();
   private final AtomicReference<Membership> members =
       new AtomicReference<>(voters(1, "a", "b", "c"));
 
@@ -43,7 +46,8 @@ final class BlockStagingTest {
           }
           withBlock.add(node.name());
           afterCopy.run();
-        });
+        },
+        nowNanos::get);
   }
 
   @Test
@@ -62,6 +66,17 @@ final class BlockStagingTest {
     staging.awaitMajority();
 
     assertThat(withBlock).isEmpty();
+  }
+
+  @Test
+  void theCopiesAreCountedAgainIfOneMayHaveExpiredWhileOthersWereMade() throws Exception {
+    BlockStaging staging = staging(() -> nowNanos.addAndGet(BlockImport.STAGED_MAX.toNanos()));
+    staging.awaitMajority();
+    withBlock.clear();
+
+    staging.awaitMajority();
+
+    assertThat(withBlock).containsExactly("b");
   }
 
   @Test
