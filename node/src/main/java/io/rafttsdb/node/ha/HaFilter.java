@@ -11,6 +11,7 @@ import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -124,15 +125,19 @@ public final class HaFilter {
         // If it is silent indeed, the next 0 takes over and brings this one along.
         if (isStale || (isZero && isUpForOther(storage, ref, sender, timestampMs))) {
           if (!isRefusable) {
-            of(storage).add(ref, sender, new Sample(timestampMs, valueBits, histogram));
+            remember(storage, ref, sender, new Sample(timestampMs, valueBits, histogram));
           }
           yield Step.DROP;
+        }
+        if (!isRefusable && storage.guessedIntervalMsOf(ref) != 0) {
+          // Apply may drop it and make the new owner wait, until its next one corrects the guess.
+          remember(storage, ref, sender, new Sample(timestampMs, valueBits, histogram));
         }
         yield Step.TAKE_OVER;
       }
       case DUPLICATE -> {
         if (!isRefusable) {
-          of(storage).add(ref, sender, new Sample(timestampMs, valueBits, histogram));
+          remember(storage, ref, sender, new Sample(timestampMs, valueBits, histogram));
           if (disprovesGuess(storage, ref, timestampMs)) {
             yield Step.TAKE_OVER;
           }
@@ -146,6 +151,10 @@ public final class HaFilter {
             : Step.DROP;
       }
     };
+  }
+
+  private void remember(ShardReader storage, long ref, HaSender sender, Sample sample) {
+    of(storage).add(ref, sender, sample, storage.guessedIntervalMsOf(ref) != 0);
   }
 
   /**
@@ -264,7 +273,29 @@ public final class HaFilter {
       final long[] timesMs = new long[2 * PAGE_SERIES];
       final long[] values = new long[2 * PAGE_SERIES];
       @Nullable NativeHistogram @Nullable [] histograms;
+
+      /** The samples of the sender before, for series whose interval is a guess. */
+      @Nullable Page displaced;
+
       volatile long newestMs = Long.MIN_VALUE;
+
+      /**
+       * Only two samples of one sender correct a guess, so while a new owner waits, it and the old
+       * one must not erase each other's. This doubles the page's memory.
+       */
+      synchronized void addBesideOther(int series, HaSender sender, Sample sample) {
+        Sent other = after(series, Long.MIN_VALUE);
+        if (other != null && !other.sender().equals(sender)) {
+          Page aside = Objects.requireNonNullElseGet(displaced, Page::new);
+          displaced = aside;
+          Sent own = aside.after(series, Long.MIN_VALUE);
+          other.samples().forEach(each -> aside.add(series, other.sender(), each));
+          if (own != null && own.sender().equals(sender)) {
+            own.samples().forEach(each -> add(series, sender, each));
+          }
+        }
+        add(series, sender, sample);
+      }
 
       synchronized void add(int series, HaSender sender, Sample sample) {
         int newer = 2 * series + 1;
@@ -304,13 +335,18 @@ public final class HaFilter {
       }
     }
 
-    void add(long ref, HaSender sender, Sample sample) {
+    void add(long ref, HaSender sender, Sample sample, boolean isIntervalGuessed) {
       Page page = pages.get(ref >>> PAGE_BITS);
       if (page == null) {
         pages.values().removeIf(old -> old.newestMs < sample.timestampMs - KEPT_MS);
         page = pages.computeIfAbsent(ref >>> PAGE_BITS, _ -> new Page());
       }
-      page.add((int) ref & PAGE_SERIES - 1, sender, sample);
+      int series = (int) ref & PAGE_SERIES - 1;
+      if (isIntervalGuessed) {
+        page.addBesideOther(series, sender, sample);
+      } else {
+        page.add(series, sender, sample);
+      }
     }
 
     /** The dropped samples of a series after a time; null if none was ever recorded. */

@@ -853,17 +853,49 @@ final class HaPairTest {
         .containsExactly(0.0, 16.0, 31.0, 46.0, 61.0);
   }
 
-  /** A limit that docs/ha-pairs.md states. */
   @Test
-  void aPreferredSenderWaitsForTheAssumedIntervalInANewSeries() throws Exception {
+  void theOtherGoesOnAtOnceAlsoIfTheirSamplesComeInTurns() throws Exception {
+    beginAsANewCluster();
+    assertThat(storedSecondsAfter("a0 b14 a15! a30 b29 a45 b44 a60 b59"))
+        .containsExactly(0.0, 29.0, 44.0, 59.0);
+  }
+
+  @Test
+  void aThirdSenderGoesOnIfTwoStopAfterTheirFirstScrape() throws Exception {
+    beginAsANewCluster();
+    assertThat(storedSecondsAfter("a0 b1 c2 c17 c32 c47")).containsExactly(0.0, 17.0, 32.0, 47.0);
+  }
+
+  @SeededTest(12)
+  void aPreferredSenderDoesNotWaitForTheAssumedIntervalInANewSeries(long seed) throws Exception {
     begin(
         Map.of(
             Settings.PREFERENCES.name(),
             "c&b&" + 2 * T0,
             Settings.FAILOVER_TIMEOUT.name(),
             "60000"));
-    assertThat(storedSecondsAfter("a0 b4 a15 b19 a30 b34 a45 b49 a60 b64"))
-        .containsExactly(0.0, 64.0);
+    SplittableRandom random = new SplittableRandom(seed);
+    for (int series = 0; series < 30; series++) {
+      long intervalMs = 1000L * List.of(5, 10, 15, 30, 60).get(random.nextInt(5));
+      long offsetMs = random.nextLong(1, intervalMs);
+      List<Delivery> all = new ArrayList<>();
+      for (long atMs = 0; atMs < 14 * intervalMs; atMs += intervalMs) {
+        all.add(new Delivery(atMs + random.nextLong(5_000), 0, atMs));
+        all.add(new Delivery(atMs + offsetMs + random.nextLong(5_000), 1, atMs + offsetMs));
+      }
+      all.sort(Comparator.comparingLong(Delivery::comesMs));
+      for (Delivery each : all) {
+        write("c", each.replica == 0 ? "a" : "b", "m" + series, T0 + each.scrapedMs, 0);
+      }
+
+      List<Long> times = storedTimes("m" + series, T0, Long.MAX_VALUE);
+      assertThat(times.getLast()).isGreaterThanOrEqualTo(T0 + 13 * intervalMs);
+      for (int i = 1; i < times.size(); i++) {
+        assertThat(times.get(i) - times.get(i - 1))
+            .as("every %d ms: %s", intervalMs, times)
+            .isBetween(intervalMs * 85 / 100, 2 * intervalMs);
+      }
+    }
   }
 
   /** A limit that docs/ha-pairs.md states: only a takeover recalls the sample at 64 s. */
