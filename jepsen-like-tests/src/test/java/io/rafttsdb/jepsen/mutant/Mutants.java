@@ -339,7 +339,9 @@ final class Mutants {
                   "io.rafttsdb.storage.head.Deduplicator",
                   "isLegacy ? series.newestMs() : series.newestUncutMs(cutUpToMs)",
                   "series.newestMs()"),
-              MIXED_SIMULATION),
+              Detector.of(
+                  "io.rafttsdb.storage.head.DeduplicatorTest"
+                      + "#aRestoredHeadDecidesTheSameBelowTheCut")),
           new Mutant(
               "unforced-snapshot",
               "a snapshot is published before its bytes are on the disk",
