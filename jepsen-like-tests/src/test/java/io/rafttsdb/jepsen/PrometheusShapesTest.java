@@ -206,6 +206,9 @@ class PrometheusShapesTest {
           Map.entry(
               "label//values",
               "Prometheus's router sends a client to the path without the empty part"),
+          Map.entry(
+              "POST label/%FF/values",
+              "a path that is not UTF-8 gets 400 before it is routed; there the method gets 405"),
           Map.entry("GET admin/tsdb/snapshot?skip_head=x", "a node lists its snapshots, too"),
           Map.entry(
               "POST admin/tsdb/delete_series?match[]={}",
