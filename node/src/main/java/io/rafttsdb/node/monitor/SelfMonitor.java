@@ -125,8 +125,10 @@ public final class SelfMonitor implements AutoCloseable {
 
   private void write() throws InterruptedException {
     instruments.counter(ROUNDS, "Rounds of self-monitoring.").inc();
-    long nowMs = clock.millis();
-    AbsentNodes.Round others = absent.round(instance, nowMs);
+    // The leader may write for a node that has just come back, and rounds that waited for the same
+    // entry keep in step. So a node takes even times for itself, and odd ones for others.
+    long nowMs = clock.millis() & ~1L;
+    AbsentNodes.Round others = absent.round(instance, nowMs - 1);
     String own = failureOf(() -> writeOwn(others.series(), nowMs));
     // Also after a failure, which may be that of a few new series at a limit.
     long overdueMs = nowMs - interval.plus(GRACE).toMillis();

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The tests share one node, and each has instances of its own. */
 @Integration
@@ -98,6 +100,25 @@ final class SelfMonitorTest {
       members.set(Set.of("heir"));
       voters.set(Map.of());
       awaitSeries("removed");
+    }
+  }
+
+  /** After an election, the rounds that waited for it go on at the same moment. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aNodesOwnSampleFollowsWhatTheLeaderWritesForItInTheSameMillisecond(int offsetMs) {
+    String node = "tied-" + offsetMs;
+    String leader = "leader-" + offsetMs;
+    InstantSource stopped =
+        InstantSource.fixed(Instant.ofEpochMilli(CLOCK.millis() / 2 * 2 - 1000 + offsetMs));
+    AbsentNodes absent =
+        new AbsentNodes(() -> Set.of(leader, node), () -> Map.of(node, PeerState.NOT_READY));
+    try (SelfMonitor _ = monitor(leader, absent, _ -> {}, stopped)) {
+      awaitSeries(node, "raft_tsdb_ready 0.0", "up 1.0");
+    }
+    MetricSource ready = sink -> sink.gauge("raft_tsdb_ready", "Whether it serves.", 1);
+    try (SelfMonitor _ = monitor(node, new AbsentNodes(Set::of, () -> null), ready, stopped)) {
+      awaitSeries(node, "raft_tsdb_ready 1.0", "up 1.0");
     }
   }
 
@@ -185,13 +206,18 @@ final class SelfMonitorTest {
   }
 
   private SelfMonitor monitor(String instance, AbsentNodes absent, MetricSource source) {
+    return monitor(instance, absent, source, CLOCK);
+  }
+
+  private SelfMonitor monitor(
+      String instance, AbsentNodes absent, MetricSource source, InstantSource clock) {
     Instruments instruments = new Instruments();
     SelfMonitor monitor =
         new SelfMonitor(
             new NodeMetrics(List.of(source, instruments)),
             instance,
             absent,
-            CLOCK,
+            clock,
             () -> true,
             request -> {
               var _ = client.write(request, NodesInProcess.LIMIT);
