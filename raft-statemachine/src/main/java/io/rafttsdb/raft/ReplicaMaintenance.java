@@ -1,5 +1,7 @@
 package io.rafttsdb.raft;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.rafttsdb.raft.fault.OpenFiles;
 import io.rafttsdb.raft.fault.ReplicaFaultListener;
 import io.rafttsdb.raft.log.CommitMark;
@@ -19,6 +21,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.RaftServer;
@@ -63,6 +66,7 @@ final class ReplicaMaintenance implements AutoCloseable {
   private long sweptNanos = System.nanoTime(); // of the task's thread
   private @Nullable Settings copied; // of the task's thread
   private boolean isCopyLate; // of the task's thread
+  private Future<?> snapshotRequest = completedFuture(null); // of the task's thread
   private final AtomicBoolean probing = new AtomicBoolean();
   private volatile boolean ready;
   private volatile boolean dismissed;
@@ -144,20 +148,28 @@ final class ReplicaMaintenance implements AutoCloseable {
       copySettings();
       machine.members().ensure();
       sweep();
-      if (shard.snapshots().isDue(shard.publishedIndex())) {
-        pace.endRest(); // the log is purged once the snapshot is written
-        var _ =
-            raft.requestSnapshot()
-                .whenComplete((reply, error) -> {
-                  if (error != null) {
-                    LOG.warn("taking a snapshot failed", error);
-                  }
-                });
-      }
+      requestDueSnapshot();
     } catch (IOException e) {
       fatal.fatal("the commit mark can't be written: check the disk", e);
     }
     return false;
+  }
+
+  /** Ratis joins a request to the one that waits, whose failure would then be logged for each. */
+  private void requestDueSnapshot() {
+    if (!shard.snapshots().isDue(shard.publishedIndex())) {
+      return;
+    }
+    pace.endRest(); // the log is purged once the snapshot is written
+    if (snapshotRequest.isDone()) {
+      snapshotRequest =
+          raft.requestSnapshot()
+              .whenComplete((_, error) -> {
+                if (error != null) {
+                  LOG.warn("taking a snapshot failed, and is tried again", error);
+                }
+              });
+    }
   }
 
   /**
