@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The last two dropped samples of each series. If their sender takes over, they turn out not to
  * have been duplicates, and are stored with the sample that triggers the takeover. Takes 42 bytes
- * per series seen in the last two hours. Not replicated: if the leader and an owner die at the same
- * moment, one scrape of the owner's series is missing.
+ * per series seen in the last two hours, and twice that in a page where a new owner has waited. Not
+ * replicated: if the leader and an owner die at the same moment, one scrape of the owner's series
+ * is missing.
  *
  * <p>Thread-safe.
  */

@@ -696,6 +696,9 @@ final class RequestDecoder {
     if (sender == null || isTakingOver || context.naming == Naming.BY_LABELS || isFull) {
       return false;
     }
+    if (timestampMs > context.maxMs) {
+      return false; // Remembered for a takeover, it would hide its sender's next samples.
+    }
     if (known(context) == SampleBatch.NO_REF && !isBegun && !isLookedUp) {
       isLookedUp = true; // only once: refused samples leave the row as it is
       knownRef = stored(context);

@@ -60,6 +60,7 @@ final class HaPairTest {
   private RequestDecoder decoder = newDecoder();
   private long index;
   private int duplicates;
+  private long maxMs = Long.MAX_VALUE;
 
   private static RequestDecoder newDecoder() {
     return RequestDecoderTest.decoder(new SeriesCache());
@@ -143,7 +144,7 @@ final class HaPairTest {
             body,
             RequestBody.Place.START,
             storage,
-            Long.MAX_VALUE,
+            maxMs,
             RequestDecoder.Naming.BY_REF,
             RequestDecoderTest.ONLY_SHARD,
             refusals,
@@ -858,6 +859,19 @@ final class HaPairTest {
     beginAsANewCluster();
     assertThat(storedSecondsAfter("a0 b14 a15! a30 b29 a45 b44 a60 b59"))
         .containsExactly(0.0, 29.0, 44.0, 59.0);
+  }
+
+  @Test
+  void aSampleThatWasRefusedAsTooNewDoesNotHideItsSendersLaterOnes() throws Exception {
+    beginAsANewCluster();
+    maxMs = T0 + LogAppender.FUTURE_MAX.toMillis();
+    assertThat(storedSecondsAfter("a0")).containsExactly(0.0);
+    Refusals refusals = new Refusals();
+    RawRequest ahead = add(new RawRequest(), "c", "b", "m", maxMs + 1, 0);
+    assertThat(decoded(ahead, refusals).isEmpty()).isTrue();
+    assertThat(refusals.count()).isOne();
+
+    assertThat(storedSecondsAfter("b1 a15! b16 b31")).containsExactly(0.0, 16.0, 31.0);
   }
 
   @Test
