@@ -868,10 +868,11 @@ final class HaPairTest {
     assertThat(storedSecondsAfter("a0")).containsExactly(0.0);
     Refusals refusals = new Refusals();
     RawRequest ahead = add(new RawRequest(), "c", "b", "m", maxMs + 1, 0);
-    assertThat(decoded(ahead, refusals).isEmpty()).isTrue();
+    SampleBatch batch = decoded(ahead, refusals);
     assertThat(refusals.count()).isOne();
 
     assertThat(storedSecondsAfter("b1 a15! b16 b31")).containsExactly(0.0, 16.0, 31.0);
+    assertThat(batch.isEmpty()).isTrue();
   }
 
   @Test
