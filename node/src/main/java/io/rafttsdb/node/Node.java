@@ -246,7 +246,7 @@ public final class Node implements AutoCloseable {
             reads.endpoints().ofRules(),
             new PromQl(QueryLimits.DEFAULT, config.features()),
             resources.clock(),
-            cluster.monitor()::answering,
+            cluster.monitor()::ready,
             new RuleFileLoader.Source(config.ruleFiles(), directory.path()),
             ownUrl(),
             config.alertmanagers(),
@@ -436,8 +436,8 @@ public final class Node implements AutoCloseable {
   }
 
   /** The shards as this node knows them, for tests. */
-  ShardMap shards() {
-    return table.current();
+  ShardTable table() {
+    return table;
   }
 
   ReadEndpoints queries() {

@@ -399,7 +399,12 @@ public final class NodesInProcess implements AutoCloseable {
 
   /** A running node's placement table and replicas. */
   public ShardMap shards(int node) {
-    return Objects.requireNonNull(nodes[node]).shards();
+    return Objects.requireNonNull(nodes[node]).table().current();
+  }
+
+  /** From now on the node answers its peers, but is not ready. */
+  public void beginToStop(int node) {
+    Objects.requireNonNull(nodes[node]).table().stopping();
   }
 
   /** Begins a read on a running node: its local replicas have passed their barriers. */

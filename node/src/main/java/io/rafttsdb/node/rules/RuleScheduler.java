@@ -64,7 +64,7 @@ final class RuleScheduler implements AutoCloseable {
   /** Each time a slot is overdue by this much more, one more member tries it. */
   private static final Duration TAKEOVER_DELAY = Duration.ofSeconds(3);
 
-  /** A member that answers also gets the time that the last slot took, up to this much. */
+  /** A member that is ready also gets the time that the last slot took, up to this much. */
   private static final Duration TAKEOVER_EXTRA_MAX = Duration.ofSeconds(15);
 
   /** And for a tenant's group half of its interval, up to this much. */
@@ -100,7 +100,7 @@ final class RuleScheduler implements AutoCloseable {
   private final Jobs jobs;
   private final Backlog backlog;
   private final GroupHealth health;
-  private final Supplier<Set<String>> reachable;
+  private final Supplier<Set<String>> readyPeers;
 
   /** Keys of groups, and the jobs that serve all groups. */
   private final Set<Object> inProgress = ConcurrentHashMap.newKeySet();
@@ -127,7 +127,7 @@ final class RuleScheduler implements AutoCloseable {
   private volatile boolean isClosed;
 
   /**
-   * @param reachable names of the other members that respond
+   * @param readyPeers names of the other members that are ready
    */
   RuleScheduler(
       ShardTable table,
@@ -136,7 +136,7 @@ final class RuleScheduler implements AutoCloseable {
       Jobs jobs,
       Backlog backlog,
       GroupHealth health,
-      Supplier<Set<String>> reachable) {
+      Supplier<Set<String>> readyPeers) {
     this.table = table;
     this.store = context.store();
     this.state = context.state();
@@ -146,7 +146,7 @@ final class RuleScheduler implements AutoCloseable {
     this.jobs = jobs;
     this.backlog = backlog;
     this.health = health;
-    this.reachable = reachable;
+    this.readyPeers = readyPeers;
   }
 
   public void start(LoopFailures failures) {
@@ -409,12 +409,12 @@ final class RuleScheduler implements AutoCloseable {
     } else {
       // A member that is catching up is making progress, so the others don't take over.
       sinceMs = Math.max(slotMs, before.status().finishedMs());
-      if (!order.getFirst().equals(self) && reachable.get().contains(order.getFirst())) {
+      if (!order.getFirst().equals(self) && readyPeers.get().contains(order.getFirst())) {
         sinceMs += Math.min(before.status().nanos() / 1_000_000, TAKEOVER_EXTRA_MAX.toMillis());
       }
     }
     // A queue of tenants' groups would only grow if every member evaluated each of them.
-    if (group.key().isOfTenant() && reachable.get().contains(order.getFirst())) {
+    if (group.key().isOfTenant() && readyPeers.get().contains(order.getFirst())) {
       sinceMs += Math.min(plan.intervalMs() / 2, TENANT_PATIENCE_MAX.toMillis());
     }
     return order.getFirst().equals(self)
@@ -439,9 +439,9 @@ final class RuleScheduler implements AutoCloseable {
     }
   }
 
-  /** The first reachable member in the group's order, which spreads the groups over all members. */
+  /** The first ready member in the group's order, which spreads the groups over all members. */
   private String nextEvaluator(List<String> order, String self) {
-    Set<String> present = reachable.get();
+    Set<String> present = readyPeers.get();
     return order.stream()
         .filter(each -> each.equals(self) || present.contains(each))
         .findFirst()

@@ -43,7 +43,7 @@ public final class Rules implements MetricSource, AutoCloseable {
    * Nothing is evaluated before {@link #start}.
    *
    * @param engine parses selectors and expressions in requests
-   * @param reachable names of the other members that respond
+   * @param readyPeers names of the other members that are ready
    * @param ownUrl this node's URL, for links in alerts
    * @param access credentials for the Alertmanagers
    * @param tracker records the groups that are being evaluated
@@ -54,7 +54,7 @@ public final class Rules implements MetricSource, AutoCloseable {
       RuleQueries queries,
       PromQl engine,
       ClockGauge clockGauge,
-      Supplier<Set<String>> reachable,
+      Supplier<Set<String>> readyPeers,
       RuleFileLoader.Source ruleFiles,
       String ownUrl,
       AlertmanagerAccess access,
@@ -79,7 +79,7 @@ public final class Rules implements MetricSource, AutoCloseable {
             new BacklogWatch(store, backlog),
             outages);
     this.scheduler =
-        new RuleScheduler(table, context, clockGauge, jobs, backlog, health, reachable);
+        new RuleScheduler(table, context, clockGauge, jobs, backlog, health, readyPeers);
     this.files = new RuleFileLoader(table, rules, ruleFiles);
     this.endpoints =
         new RuleEndpoints(

@@ -8,6 +8,8 @@ import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.rules.state.GroupKey;
 import io.rafttsdb.node.rules.state.SlotPlan;
+import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -15,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -80,6 +83,33 @@ final class RulesClusterTest {
         assertThat(twice.get(i)).isEqualTo(new Sample(sample.timeMs, sample.value / 3 * 2));
       }
       assertThat(samples(nodes, 1, "job:m:none")).isEmpty();
+    }
+  }
+
+  /** Otherwise each slot would be overdue before another node took it over. */
+  @Test
+  void aGroupIsNotLeftToANodeThatAnswersButIsNotReady() throws Exception {
+    Path file = Files.writeString(directory.resolve("fast.yml"), RULES);
+    try (NodesInProcess nodes =
+        new NodesInProcess(directory, 3, "rule_files = [\"" + file + "\"]")) {
+      nodes.startAll();
+      GroupKey key = new GroupKey("fast", "fast");
+      String first = new SlotPlan(key, 1000, 0, 0).order(List.of("n0", "n1", "n2")).getFirst();
+      String leftToFirst = "\"next\":\"" + first + "\"";
+      int unready = Integer.parseInt(first.substring(1));
+      ShardReader storage = nodes.replica(unready).orElseThrow().storage();
+      Callable<List<String>> slot =
+          () -> storage.keyValues(key.slotKey()).stream().map(KeyValue::value).toList();
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .untilAsserted(
+              () -> assertThat(slot.call()).singleElement().asString().contains(leftToFirst));
+
+      nodes.beginToStop(unready);
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .untilAsserted(
+              () -> assertThat(slot.call()).singleElement().asString().doesNotContain(leftToFirst));
     }
   }
 

@@ -202,7 +202,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     Set<String> up = new TreeSet<>();
     if (shards.home().isLeader()) {
       leaders.putAll(heardLeaders);
-      up.addAll(answering());
+      up.addAll(ready());
       up.add(shards.self().name());
     }
     for (ShardReplica replica : shards.localReplicas()) {
@@ -234,12 +234,23 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   }
 
   /**
-   * Names of the other voters that have answered recently, and of the listeners that hold shards.
-   * Any thread.
+   * Names of the polled members that have answered recently, and of the others that shard 0's
+   * leader finds ready. Any thread.
    */
   public Set<String> answering() {
     Set<String> names = new HashSet<>(heardUp);
     names.addAll(health.answering());
+    return names;
+  }
+
+  /** Those of {@link #answering} that can take work. Any thread. */
+  public Set<String> ready() {
+    Set<String> names = answering();
+    peerStates.forEach((member, state) -> {
+      if (state == PeerState.NOT_READY) {
+        names.remove(member.name());
+      }
+    });
     return names;
   }
 

@@ -10,7 +10,7 @@ import java.util.Set;
  * @param headBytes of each running replica, by shard; 0 for a sealed one
  * @param leaders member ids by shard. A node lists the shards that it leads; shard 0's leader lists
  *     all that it has heard of
- * @param up the names of the members that answer; empty except on shard 0's leader
+ * @param up the names of the members that are ready; empty except on shard 0's leader
  */
 public record ShardSummary(
     Map<Integer, Long> headBytes, Map<Integer, String> leaders, Set<String> up) {
