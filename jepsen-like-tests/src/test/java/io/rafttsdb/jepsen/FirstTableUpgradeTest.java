@@ -8,7 +8,6 @@ import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Seeds;
-import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clusters of release 0.4.0, which have no placement table, get one by a rolling upgrade. */
-@Slow
+@Nightly
 class FirstTableUpgradeTest {
 
   private static final String RELEASE = "0.4.0";
@@ -37,7 +36,6 @@ class FirstTableUpgradeTest {
   }
 
   @Test
-  @Nightly
   void aDeadMemberOfFiveIsReplacedInEveryShard() throws Exception {
     rollAndReplace(start(5, "shards = 2"));
   }
@@ -70,7 +68,6 @@ class FirstTableUpgradeTest {
 
   /** The new node is left as a listener of shard 0, or with whatever else it has reached. */
   @Test
-  @Nightly
   void anAdditionThatTheReleaseBeganIsFinished() throws Exception {
     Cluster cluster = start(3, "shards = 3");
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 2, 5, Seeds.first()));

@@ -9,9 +9,7 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.testing.Nightly;
-import io.rafttsdb.testing.Scope;
 import io.rafttsdb.testing.Seeds;
-import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Clusters below the floor of the cluster versions are killed under writes, and start as this
  * version with every acknowledged sample.
  */
-@Slow
+@Nightly
 class FullStopUpgradeTest {
 
   private static final int STEP = 100;
@@ -40,7 +38,6 @@ class FullStopUpgradeTest {
 
   @ParameterizedTest
   @MethodSource(Releases.OLDER)
-  @Nightly
   void allNodesTogether(String release) throws Exception {
     Cluster cluster = start(release, "shards = 2");
     WriteLoad load = write(cluster);
@@ -54,7 +51,6 @@ class FullStopUpgradeTest {
 
   @ParameterizedTest
   @MethodSource(Releases.OLDER)
-  @Nightly
   void withADeadMember(String release) throws Exception {
     Cluster cluster = start(release, "shards = 2");
     WriteLoad load = write(cluster);
@@ -69,7 +65,7 @@ class FullStopUpgradeTest {
   }
 
   @ParameterizedTest
-  @MethodSource("olderInScope")
+  @MethodSource(Releases.OLDER)
   void withAnOldLeaderThatIsStoppedLater(String release) throws Exception {
     Cluster cluster = start(release);
     WriteLoad load = write(cluster);
@@ -89,14 +85,8 @@ class FullStopUpgradeTest {
     assertSameState(cluster);
   }
 
-  /** Each release costs a build, so only the nightly run takes more than one. */
-  static List<String> olderInScope() throws IOException {
-    return Scope.ALL.isIncluded() ? Releases.older() : List.of(Releases.older().getLast());
-  }
-
   /** A member has been dead since 0.3.0, so 0.4.0 could not raise the version. */
   @Test
-  @Nightly
   void fromAClusterWhoseVersionADeadMemberHoldsBack() throws Exception {
     Path next = new EarlierProgram(workshop, "0.4.0").launcher();
     Cluster cluster = start("0.3.0");

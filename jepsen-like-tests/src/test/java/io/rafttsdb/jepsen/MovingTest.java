@@ -13,6 +13,7 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.PrometheusProcess;
 import io.rafttsdb.testing.ServerProcess;
 import io.rafttsdb.testing.Slow;
@@ -68,6 +69,7 @@ final class MovingTest {
   }
 
   @Test
+  @Nightly
   void fromVictoriaMetrics() throws Exception {
     URI source = URI.create("http://127.0.0.1:" + workshop.ports().next());
     workshop
