@@ -137,19 +137,16 @@ final class ImportBesideWritesTest {
     int leader = nodes.leader();
     int importer = follower();
     ShardReplica leading = shardOn(leader).replica();
-    AtomicBoolean isFirstCopy = new AtomicBoolean(true);
-    CountDownLatch failed = new CountDownLatch(1);
+    Thread importing = Thread.currentThread();
     AtomicBoolean wasInTime = new AtomicBoolean();
     ShardCommands commands = commandsOn(importer);
-    // The other two nodes are the majority.
+    // The threads that make the majority's copies don't reach the leader.
     ShardImport.Stager stager =
         (voter, replica, piece) -> {
           boolean isLeader = voter.id().equals(leading.self().id());
-          if (isLeader && isFirstCopy.getAndSet(false)) {
-            failed.countDown();
+          if (isLeader && !importing.equals(Thread.currentThread())) {
             throw new IOException("busy");
           }
-          failed.await();
           commands.stage(voter, replica, piece);
           if (isLeader) {
             wasInTime.set(leading.storage().manifest().part(piece.ulid()).isEmpty());
