@@ -132,9 +132,12 @@ final class TenantIsolationTest {
     store(new Client(ofX, ""), "ours");
     nodes.startScaleOut("shards=2&replicas=3");
     nodes.awaitScaleOut();
-    operate("/api/v1/cluster/members/n" + EMPTY_NODE + "/drain");
+    String drain = "/api/v1/cluster/members/n" + EMPTY_NODE + "/drain";
     await()
         .atMost(NodesInProcess.LIMIT.multipliedBy(2))
+        .untilAsserted(() -> assertThat(new Client(admin, "").post(drain, "")).startsWith("200"));
+    await()
+        .atMost(NodesInProcess.LIMIT)
         .ignoreExceptions()
         .until(() ->
             nodes.shards(EMPTY_NODE).localReplicas().size() == 1
