@@ -61,7 +61,7 @@ final class RuleScheduler implements AutoCloseable {
   /** By then a member has usually heard that a slot is done. Less than the takeover delay. */
   private static final Duration LATE = Duration.ofSeconds(2);
 
-  /** Each time a slot is overdue by this much more, one more member tries it. */
+  /** Each time a slot is overdue by this much more, one more ready member tries it. */
   private static final Duration TAKEOVER_DELAY = Duration.ofSeconds(3);
 
   /** A member that is ready also gets the time that the last slot took, up to this much. */
@@ -403,22 +403,23 @@ final class RuleScheduler implements AutoCloseable {
     if (before != null && order.remove(before.status().next())) {
       order.addFirst(before.status().next());
     }
+    Set<String> ready = readyPeers.get();
     long sinceMs;
     if (before == null) {
       sinceMs = newSinceMs.computeIfAbsent(group.key(), _ -> nowMs);
     } else {
       // A member that is catching up is making progress, so the others don't take over.
       sinceMs = Math.max(slotMs, before.status().finishedMs());
-      if (!order.getFirst().equals(self) && readyPeers.get().contains(order.getFirst())) {
+      if (!order.getFirst().equals(self) && ready.contains(order.getFirst())) {
         sinceMs += Math.min(before.status().nanos() / 1_000_000, TAKEOVER_EXTRA_MAX.toMillis());
       }
     }
     // A queue of tenants' groups would only grow if every member evaluated each of them.
-    if (group.key().isOfTenant() && readyPeers.get().contains(order.getFirst())) {
+    if (group.key().isOfTenant() && ready.contains(order.getFirst())) {
       sinceMs += Math.min(plan.intervalMs() / 2, TENANT_PATIENCE_MAX.toMillis());
     }
     return order.getFirst().equals(self)
-        || nowMs - sinceMs >= order.indexOf(self) * TAKEOVER_DELAY.toMillis();
+        || nowMs - sinceMs >= SlotPlan.turnOf(self, order, ready) * TAKEOVER_DELAY.toMillis();
   }
 
   /** Evaluates all due slots in order, as long as the group stays with this node. */

@@ -7,6 +7,7 @@ import io.rafttsdb.node.settings.RuleSettings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -115,6 +116,16 @@ public record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchU
     List<String> order = new ArrayList<>(members);
     order.sort(Comparator.comparingLong(this::hash).thenComparing(Comparator.naturalOrder()));
     return order;
+  }
+
+  /**
+   * How many members of an order a member waits for before it tries a slot. The first always
+   * counts, since it may have begun the slot; the others only if they are ready to take it over.
+   */
+  public static long turnOf(String member, List<String> order, Set<String> ready) {
+    return order.subList(0, order.indexOf(member)).stream()
+        .filter(each -> each.equals(order.getFirst()) || ready.contains(each))
+        .count();
   }
 
   /** The times at which the cluster evaluates a group of a namespace. */

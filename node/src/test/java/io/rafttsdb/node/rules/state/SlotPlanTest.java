@@ -6,6 +6,7 @@ import io.rafttsdb.node.rules.state.SlotPlan.Next;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 final class SlotPlanTest {
@@ -41,6 +42,16 @@ final class SlotPlanTest {
     Next next = plan("g").next(slotMs, nowMs);
     assertThat(next.slotMs()).isEqualTo(nowMs - 59 * MINUTE_MS);
     assertThat(next.missed()).isEqualTo(40);
+  }
+
+  @Test
+  void aTakeoverDoesNotWaitForFurtherMembersThatAreDown() {
+    List<String> order = List.of("a", "b", "c", "d", "e");
+
+    assertThat(SlotPlan.turnOf("a", order, Set.of("b", "c", "d", "e"))).isZero();
+    assertThat(SlotPlan.turnOf("e", order, Set.of("a", "b", "c", "d"))).isEqualTo(4);
+    assertThat(SlotPlan.turnOf("c", order, Set.of("d", "e"))).isOne();
+    assertThat(SlotPlan.turnOf("e", order, Set.of("c"))).isEqualTo(2);
   }
 
   @Test
