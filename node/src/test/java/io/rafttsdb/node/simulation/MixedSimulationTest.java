@@ -46,6 +46,9 @@ class MixedSimulationTest {
   /** Here a series is deleted, cut off and written again before its block is built. */
   private static final long SUCCESSOR_OF_DELETED_SERIES = 70_141;
 
+  /** Here a step of a child's retention drops a series that an earlier delete has emptied. */
+  private static final long SERIES_DROPPED_BY_RETENTION = 91_991_412;
+
   private static final Logger LOG = (Logger) LoggerFactory.getLogger("io.rafttsdb");
 
   /** Every cut, block and snapshot is logged, and every malformed entry as an error. */
@@ -67,7 +70,10 @@ class MixedSimulationTest {
         LongStream.concat(
                 Seeds.takeOrFillTheTime(count),
                 LongStream.of(
-                    DELETE_IN_IMMUTABLE_HEAD, RETAINED_DELIVERIES, SUCCESSOR_OF_DELETED_SERIES))
+                    DELETE_IN_IMMUTABLE_HEAD,
+                    RETAINED_DELIVERIES,
+                    SUCCESSOR_OF_DELETED_SERIES,
+                    SERIES_DROPPED_BY_RETENTION))
             .mapToObj(
                 seed -> dynamicTest(Seeds.NAME_PREFIX + seed, () -> run(seed, STEPS, coverage)));
     if (Seeds.first() != 0 || Seeds.take(count).count() < SEEDS_FOR_EVERYTHING) {

@@ -18,8 +18,10 @@ import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
 import io.rafttsdb.storage.model.Ulid;
@@ -41,6 +43,8 @@ final class UnsplitShard {
 
   private static final BlockFacts EMPTY =
       new BlockFacts(new BlockFacts.Digest(0, 0, 0, 0), 0, 0, 0, 0);
+
+  private static final Matcher ANY_METRIC = new Matcher(Matcher.Type.NOT_EQUAL, "__name__", "");
 
   private final Shard shard = new Shard();
   private final EntryApplier applier = new EntryApplier(shard);
@@ -113,20 +117,27 @@ final class UnsplitShard {
       return !hasEvicted(child);
     }
     if (result.command() instanceof CommandResult.Done) {
-      followChange(command);
+      followChange(command, child);
     }
     return true;
   }
 
-  private void followChange(LogCommand command) {
+  private void followChange(LogCommand command, Shard child) {
     switch (command) {
       case LogCommand.Configure(Settings settings) -> configure(settings);
       case LogCommand.CutHead _,
           LogCommand.CutOutOfOrder _,
           LogCommand.Delete _,
-          LogCommand.DropExemplars _,
-          LogCommand.Retain _ ->
+          LogCommand.DropExemplars _ ->
           require(command);
+      case LogCommand.Retain(RetentionStep step) -> {
+        require(command);
+        // Beside an older part, which only the child has, a step is a delete in all series. Even
+        // one that finds no sample drops the series whose other samples are already deleted.
+        if (child.manifest().hasPartBefore(step.upToMs())) {
+          require(new LogCommand.Delete(List.of(ANY_METRIC), 0, 0));
+        }
+      }
       case LogCommand.ImportBlock block -> {
         require(block);
         require(new LogCommand.DropBlocks(List.of(block.ulid())));
