@@ -7,7 +7,7 @@ import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.mutant.MutantGround;
-import io.rafttsdb.testing.Slow;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Real nodes with a deliberate bug: dropped series count towards their metric's limit until a node
  * restarts. A restarted node then accepts a series that the others refuse, and its refs shift.
  */
-@Slow
+@Nightly
 class DivergedNodeTest {
   private static final long HOUR_MS = 3_600_000;
   private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -6,8 +6,8 @@ import com.typesafe.config.Config;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
+import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Scope;
-import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpResponse;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * five minutes of it, also of series that have ended, beside current samples and through a kill of
  * the leader. The backlog is several times what the Head may hold.
  */
-@Slow
+@Nightly
 class LongOutageTest {
 
   private static final int SERIES = Scope.size(8_000, 8_000, 100_000);
