@@ -32,7 +32,9 @@ public final class RecordingAlertmanager implements AutoCloseable {
       String endsAt) {}
 
   private final Queue<Sent> sent = new ConcurrentLinkedQueue<>();
+  private final Queue<Sent> refused = new ConcurrentLinkedQueue<>();
   private final HttpServer server;
+  private volatile boolean refuses;
 
   public RecordingAlertmanager() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -42,8 +44,10 @@ public final class RecordingAlertmanager implements AutoCloseable {
 
   private void accept(HttpExchange exchange) throws IOException {
     String tenant = Objects.toString(exchange.getRequestHeaders().getFirst("X-Scope-OrgID"), "");
+    boolean isRefused = refuses;
+    Queue<Sent> queue = isRefused ? refused : sent;
     for (Posted each : JsonRecords.read(exchange.getRequestBody().readAllBytes(), Posted[].class)) {
-      sent.add(
+      queue.add(
           new Sent(
               tenant,
               each.labels,
@@ -51,8 +55,18 @@ public final class RecordingAlertmanager implements AutoCloseable {
               each.generatorURL,
               Instant.parse(each.endsAt).toEpochMilli()));
     }
-    exchange.sendResponseHeaders(200, -1);
+    exchange.sendResponseHeaders(isRefused ? 500 : 200, -1);
     exchange.close();
+  }
+
+  /** Whether to answer with an error from now on. */
+  public void refuse(boolean fromNowOn) {
+    refuses = fromNowOn;
+  }
+
+  /** The notifications that were answered with an error, in order of arrival. */
+  public List<Sent> refused() {
+    return List.copyOf(refused);
   }
 
   public String url() {

@@ -14,44 +14,71 @@ import io.rafttsdb.node.shard.StoreUnavailable;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the firing alerts of overdue groups again, so that they don't expire at the Alertmanagers.
- * Every voter does, but only while the cluster can commit: a cut-off node would repeat alerts that
- * have ended, and the watchdog alert must expire when the cluster is down. Thread-safe.
+ * Sends alerts again between the slots of a group, but only while the cluster can commit: a cut-off
+ * node would repeat alerts that have ended, and the watchdog alert must expire when the cluster is
+ * down. Thread-safe.
+ *
+ * <ul>
+ *   <li>Every voter sends the firing alerts of overdue groups, so that they don't expire at the
+ *       Alertmanagers.
+ *   <li>The node that is to evaluate a group next sends the alerts of the last slot, unless it has
+ *       done so. Their sender may have stopped, or missed the answer to its commit, and by the next
+ *       slot they may be hours late or resolved.
+ * </ul>
  */
 final class AlertResender {
 
   /** A group whose slot is this late may not send in time itself. */
   private static final long OVERDUE_MS = 20_000;
 
+  /** A slot that is due this soon is left to send the alerts of the one before. */
+  private static final long IMMINENT_MS = 2_000;
+
   private final RuleContext context;
   private final Notifier notifier;
+  private final NotifiedSlots notified;
 
   /** From System.nanoTime: when this node last resent the alerts of each overdue group. */
   private final Map<GroupKey, Long> resentNanos = new ConcurrentHashMap<>();
 
-  AlertResender(RuleContext context, Notifier notifier) {
+  AlertResender(RuleContext context, Notifier notifier, NotifiedSlots notified) {
     this.context = context;
     this.notifier = notifier;
+    this.notified = notified;
   }
 
-  /** Those of these groups whose alerts are to be sent again. */
-  List<StoredGroup> due(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
+  /** Those of these groups whose alerts are to be sent again because they are overdue. */
+  List<StoredGroup> overdue(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
     long nowNanos = System.nanoTime();
     resentNanos.values().removeIf(nanos -> (nowNanos - nanos) / 1_000_000 >= Alert.RESEND_MS);
-    return groups.stream().filter(group -> isDue(group, slots.get(group.key()))).toList();
+    return groups.stream().filter(group -> isOverdue(group, slots.get(group.key()))).toList();
   }
 
-  private boolean isDue(StoredGroup group, @Nullable Slot last) {
-    if (last == null || resentNanos.containsKey(group.key())) {
-      return false;
-    }
+  private boolean isOverdue(StoredGroup group, @Nullable Slot last) {
+    return last != null
+        && !resentNanos.containsKey(group.key())
+        && untilDueMs(group, last) <= -OVERDUE_MS
+        && hasAlerts(group);
+  }
+
+  /** Whether this node can't tell that the alerts of a group's last slot were sent. */
+  boolean mayBeUnsent(StoredGroup group, Slot last) {
+    return !notified.contains(group.key(), last.status().slotMs())
+        && untilDueMs(group, last) > IMMINENT_MS
+        && hasAlerts(group);
+  }
+
+  private long untilDueMs(StoredGroup group, Slot last) {
     SlotPlan plan = group.plan(context.store().settings());
-    long dueMs = plan.dueMs(last.status());
-    return context.clock().millis() - dueMs >= OVERDUE_MS
-        && context.state().alerts(group.key()).length() > 0;
+    return plan.dueMs(last.status()) - context.clock().millis();
+  }
+
+  private boolean hasAlerts(StoredGroup group) {
+    return context.state().alerts(group.key()).length() > 0;
   }
 
   void resend(List<StoredGroup> groups) throws ApiError, InterruptedException {
@@ -63,8 +90,9 @@ final class AlertResender {
     ApiError failure = null;
     for (StoredGroup group : groups) {
       try {
-        if (context.store().has(group) && isDue(group, context.state().slot(group.key()))) {
-          resend(group);
+        Slot last = context.state().slot(group.key());
+        if (last != null && context.store().has(group)) {
+          resend(group, last);
         }
       } catch (ApiError e) { // the others may need less memory
         failure = e;
@@ -75,17 +103,29 @@ final class AlertResender {
     }
   }
 
-  private void resend(StoredGroup group) throws ApiError, InterruptedException {
-    StoredAlerts stored = context.state().alerts(group.key());
-    try (PooledBudget _ = context.queries().urgentBudget(group.tenant(), stored.parsedBytes())) {
-      List<Alert> firing =
-          stored.parse().stream().filter(each -> each.state() == Alert.State.FIRING).toList();
-      // If the group has gone on meanwhile, these might overtake its resolutions.
-      if (stored.equals(context.state().alerts(group.key()))) {
-        RuleSettings settings = context.store().settings();
-        notifier.send(group, firing, settings, group.plan(settings).intervalMs());
+  private void resend(StoredGroup group, Slot last) throws ApiError, InterruptedException {
+    long slotMs = last.status().slotMs();
+    if (isOverdue(group, last)) {
+      if (send(group, each -> each.state() == Alert.State.FIRING)) {
         resentNanos.put(group.key(), System.nanoTime());
       }
+    } else if (mayBeUnsent(group, last) && send(group, each -> each.isToBeSent(slotMs, true))) {
+      notified.add(group.key(), slotMs);
+    }
+  }
+
+  /** Returns false if the group has gone on meanwhile, since these might overtake its news. */
+  private boolean send(StoredGroup group, Predicate<Alert> isSent)
+      throws ApiError, InterruptedException {
+    StoredAlerts stored = context.state().alerts(group.key());
+    try (PooledBudget _ = context.queries().urgentBudget(group.tenant(), stored.parsedBytes())) {
+      List<Alert> alerts = stored.parse().stream().filter(isSent).toList();
+      if (!stored.equals(context.state().alerts(group.key()))) {
+        return false;
+      }
+      RuleSettings settings = context.store().settings();
+      notifier.send(group, alerts, settings, group.plan(settings).intervalMs());
+      return true;
     }
   }
 }

@@ -74,9 +74,6 @@ final class GroupEvaluator {
     /** From System.nanoTime: the first attempt since the group last had no slot due. */
     volatile @Nullable Long delayedSinceNanos;
 
-    /** The last slot for which this node notified the Alertmanagers. */
-    long notifiedMs;
-
     /** Less than usual while the alerts compress badly. */
     long alertRoom = Long.MAX_VALUE;
 
@@ -90,16 +87,23 @@ final class GroupEvaluator {
   private final RuleContext context;
   private final SlotStore state;
   private final Notifier notifier;
+  private final NotifiedSlots notified;
   private final Backlog backlog;
   private final OutageWatch outages;
   private final PerTenant<Semaphore> largeGroupPermits =
       new PerTenant<>(() -> new Semaphore(1, true));
   private final Map<GroupKey, Memory> memories = new ConcurrentHashMap<>();
 
-  GroupEvaluator(RuleContext context, Notifier notifier, Backlog backlog, OutageWatch outages) {
+  GroupEvaluator(
+      RuleContext context,
+      Notifier notifier,
+      NotifiedSlots notified,
+      Backlog backlog,
+      OutageWatch outages) {
     this.context = context;
     this.state = context.state();
     this.notifier = notifier;
+    this.notified = notified;
     this.backlog = backlog;
     this.outages = outages;
   }
@@ -167,6 +171,7 @@ final class GroupEvaluator {
   /** Drops the state of all other groups. */
   void retain(Set<GroupKey> groups) {
     state.retain(groups);
+    notified.retain(groups);
     memories.keySet().retainAll(groups);
   }
 
@@ -308,7 +313,7 @@ final class GroupEvaluator {
       endUnseen(outstanding, recordedAt, evaluation);
       GroupStatus status = status(slot, rules, evaluation);
       // If another node evaluated the previous slot, it may have failed before sending.
-      boolean forceResend = earlier == null || memory.notifiedMs != earlier.slotMs();
+      boolean forceResend = earlier == null || !notified.contains(key, earlier.slotMs());
       Predicate<Alert> isSent = each -> each.isToBeSent(choice.slotMs(), forceResend);
       StoredAlerts stored = stored(evaluation.alerts(), isSent, choice.slotMs(), room);
       if (stored == null) {
@@ -322,7 +327,7 @@ final class GroupEvaluator {
       }
       List<Alert> toSend = evaluation.alerts().stream().filter(isSent).toList();
       notifier.send(group, toSend, context.store().settings(), plan.intervalMs());
-      memory.notifiedMs = choice.slotMs();
+      notified.add(key, choice.slotMs());
       context
           .counters()
           .of(key)

@@ -185,6 +185,7 @@ final class RuleScheduler implements AutoCloseable {
       jobs.filler.see(group, slot);
     }
     List<StoredGroup> busy = new ArrayList<>();
+    List<StoredGroup> toResend = new ArrayList<>();
     for (StoredGroup group : groups) {
       Slot slot = last.get(group.key());
       boolean goesBack = goesBack(group.key(), slot);
@@ -196,15 +197,22 @@ final class RuleScheduler implements AutoCloseable {
       long idleUntilMs = idleUntilMs(group, slot, nowMs);
       if (idleUntilMs > nowMs) {
         agenda.add(group, idleUntilMs);
+        if (slot != null
+            && jobs.resender.mayBeUnsent(group, slot)
+            && nextEvaluator(order(group, slot, members), self).equals(self)) {
+          toResend.add(group);
+        }
       } else {
         busy.add(group);
       }
     }
     newSinceMs.keySet().removeIf(last::containsKey);
 
-    List<StoredGroup> late = isVoter ? jobs.resender.due(busy, last) : List.of();
-    if (!late.isEmpty()) {
-      start("resending", "the alerts of late groups", () -> jobs.resender.resend(late));
+    if (isVoter) {
+      toResend.addAll(jobs.resender.overdue(busy, last));
+    }
+    if (!toResend.isEmpty()) {
+      start("resending", "alerts", () -> jobs.resender.resend(toResend));
     }
     if (isLeading && !jobs.watch.areWritesPaused()) {
       for (String owner : jobs.filler.due()) {
@@ -399,10 +407,7 @@ final class RuleScheduler implements AutoCloseable {
           group.key(), "the members' clocks disagree: correct the wrong clocks (check NTP)");
       return false;
     }
-    List<String> order = new ArrayList<>(plan.order(members));
-    if (before != null && order.remove(before.status().next())) {
-      order.addFirst(before.status().next());
-    }
+    List<String> order = order(group, before, members);
     Set<String> ready = readyPeers.get();
     long sinceMs;
     if (before == null) {
@@ -420,6 +425,15 @@ final class RuleScheduler implements AutoCloseable {
     }
     return order.getFirst().equals(self)
         || nowMs - sinceMs >= SlotPlan.turnOf(self, order, ready) * TAKEOVER_DELAY.toMillis();
+  }
+
+  /** The order in which the members try a group's next slot. */
+  private List<String> order(StoredGroup group, @Nullable Slot before, List<String> members) {
+    List<String> order = new ArrayList<>(group.plan(store.settings()).order(members));
+    if (before != null && order.remove(before.status().next())) {
+      order.addFirst(before.status().next());
+    }
+    return order;
   }
 
   /** Evaluates all due slots in order, as long as the group stays with this node. */

@@ -70,10 +70,11 @@ public final class Rules implements MetricSource, AutoCloseable {
     Backlog backlog = new Backlog();
     RuleContext context = new RuleContext(rules, state, queries, clock, counters, tracker);
     OutageWatch outages = new OutageWatch(store, context, backlog);
+    NotifiedSlots notified = new NotifiedSlots();
     RuleScheduler.Jobs jobs =
         new RuleScheduler.Jobs(
-            new GroupEvaluator(context, notifier, backlog, outages),
-            new AlertResender(context, notifier),
+            new GroupEvaluator(context, notifier, notified, backlog, outages),
+            new AlertResender(context, notifier, notified),
             new GapFiller(context, backlog),
             new DeletedGroups(context),
             new BacklogWatch(store, backlog),
