@@ -13,6 +13,7 @@ import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,9 @@ final class AlertResender {
   private final Notifier notifier;
   private final NotifiedSlots notified;
 
+  /** Kept apart, since the next slot must still send the alerts of the slots before these. */
+  private final NotifiedSlots resent = new NotifiedSlots();
+
   /** From System.nanoTime: when this node last resent the alerts of each overdue group. */
   private final Map<GroupKey, Long> resentNanos = new ConcurrentHashMap<>();
 
@@ -68,6 +72,8 @@ final class AlertResender {
   /** Whether this node can't tell that the alerts of a group's last slot were sent. */
   boolean mayBeUnsent(StoredGroup group, Slot last) {
     return !notified.contains(group.key(), last.status().slotMs())
+        && !resent.contains(group.key(), last.status().slotMs())
+        && !last.status().isAheadOf(context.clock().millis())
         && untilDueMs(group, last) > IMMINENT_MS
         && hasAlerts(group);
   }
@@ -104,14 +110,24 @@ final class AlertResender {
   }
 
   private void resend(StoredGroup group, Slot last) throws ApiError, InterruptedException {
-    long slotMs = last.status().slotMs();
     if (isOverdue(group, last)) {
       if (send(group, each -> each.state() == Alert.State.FIRING)) {
         resentNanos.put(group.key(), System.nanoTime());
       }
-    } else if (mayBeUnsent(group, last) && send(group, each -> each.isToBeSent(slotMs, true))) {
-      notified.add(group.key(), slotMs);
+    } else if (mayBeUnsent(group, last)) {
+      // The stored alerts are older than the slot if the log refused its own, and the group may
+      // have lost rules since.
+      long slotMs = last.status().slotMs();
+      Set<String> rules = Set.copyOf(group.group().ruleIds());
+      if (send(group, each -> each.sentMs() == slotMs && rules.contains(each.rule()))) {
+        resent.add(group.key(), slotMs);
+      }
     }
+  }
+
+  /** Forgets all other groups. */
+  void retain(Set<GroupKey> groups) {
+    resent.retain(groups);
   }
 
   /** Returns false if the group has gone on meanwhile, since these might overtake its news. */

@@ -185,9 +185,15 @@ final class RuleScheduler implements AutoCloseable {
       jobs.filler.see(group, slot);
     }
     List<StoredGroup> busy = new ArrayList<>();
-    List<StoredGroup> toResend = new ArrayList<>();
+    List<StoredGroup> unsent = new ArrayList<>();
     for (StoredGroup group : groups) {
       Slot slot = last.get(group.key());
+      if (slot != null
+          && !inProgress.contains(group.key())
+          && jobs.resender.mayBeUnsent(group, slot)
+          && nextEvaluator(order(group, slot, members), self).equals(self)) {
+        unsent.add(group);
+      }
       boolean goesBack = goesBack(group.key(), slot);
       if (goesBack || isDue(group, slot, members, self)) {
         start("evaluating", group.key(), () -> evaluate(group, members, self, goesBack));
@@ -197,22 +203,18 @@ final class RuleScheduler implements AutoCloseable {
       long idleUntilMs = idleUntilMs(group, slot, nowMs);
       if (idleUntilMs > nowMs) {
         agenda.add(group, idleUntilMs);
-        if (slot != null
-            && jobs.resender.mayBeUnsent(group, slot)
-            && nextEvaluator(order(group, slot, members), self).equals(self)) {
-          toResend.add(group);
-        }
       } else {
         busy.add(group);
       }
     }
     newSinceMs.keySet().removeIf(last::containsKey);
 
-    if (isVoter) {
-      toResend.addAll(jobs.resender.overdue(busy, last));
+    List<StoredGroup> late = isVoter ? jobs.resender.overdue(busy, last) : List.of();
+    if (!late.isEmpty()) {
+      start("resending", "the alerts of late groups", () -> jobs.resender.resend(late));
     }
-    if (!toResend.isEmpty()) {
-      start("resending", "alerts", () -> jobs.resender.resend(toResend));
+    if (!unsent.isEmpty()) {
+      start("resending", "alerts that may be unsent", () -> jobs.resender.resend(unsent));
     }
     if (isLeading && !jobs.watch.areWritesPaused()) {
       for (String owner : jobs.filler.due()) {
@@ -260,6 +262,7 @@ final class RuleScheduler implements AutoCloseable {
     aheadSinceNanos.keySet().retainAll(keys);
     newSinceMs.keySet().retainAll(keys);
     jobs.evaluator.retain(keys);
+    jobs.resender.retain(keys);
     jobs.filler.retain(keys);
     health.retain(keys);
     return all;

@@ -26,6 +26,8 @@ final class UnsentAlertsTest {
         - {alert: Rare, expr: vector(1)}
       """;
 
+  private static final String WITH_OTHER_RULE = GROUP + "  - {alert: Other, expr: vector(1)}\n";
+
   @TempDir Path directory;
 
   @Test
@@ -52,11 +54,12 @@ final class UnsentAlertsTest {
   }
 
   @Test
-  void theNodeSendsThemAfterItsRestart() throws Exception {
+  void afterItsRestartTheNodeSendsThoseWhoseRuleStillExists() throws Exception {
     try (RecordingAlertmanager alertmanager = new RecordingAlertmanager();
         NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
       nodes.startAll();
       fireInVain(nodes, alertmanager);
+      load(nodes, GROUP);
 
       nodes.handOverAndStop(0);
       alertmanager.refuse(false);
@@ -67,6 +70,7 @@ final class UnsentAlertsTest {
           .until(() -> !alertmanager.sent("Rare").isEmpty());
       assertThat(alertmanager.sent("Rare").getFirst().endsMs())
           .isGreaterThan(System.currentTimeMillis());
+      assertThat(alertmanager.sent("Other")).isEmpty();
     }
   }
 
@@ -78,10 +82,14 @@ final class UnsentAlertsTest {
     await("the setting")
         .atMost(NodesInProcess.LIMIT)
         .until(() -> nodes.post(0, settings, new byte[0]).statusCode() == 200);
-    assertThat(nodes.post(0, "/config/v1/rules/ns", GROUP.getBytes(UTF_8)).statusCode())
-        .isEqualTo(202);
+    load(nodes, WITH_OTHER_RULE);
     await("an attempt to send the alert")
         .atMost(NodesInProcess.LIMIT)
         .until(() -> !alertmanager.refused().isEmpty());
+  }
+
+  private static void load(NodesInProcess nodes, String group) throws Exception {
+    assertThat(nodes.post(0, "/config/v1/rules/ns", group.getBytes(UTF_8)).statusCode())
+        .isEqualTo(202);
   }
 }
