@@ -652,7 +652,9 @@ public final class ShardReplica {
   /** The leader as this node knows it, or null. */
   public @Nullable Member leader() {
     RaftPeerId id = raft.division().getInfo().getLeaderId();
-    return id == null ? null : membership.voter(id);
+    // While it steps down, Ratis changes the role first and forgets the leader only later.
+    boolean isOutdated = raft.division().getId().equals(id) && !isLeader();
+    return id == null || isOutdated ? null : membership.voter(id);
   }
 
   /** Whether this node's state differs from the majority's, so that it refuses reads. */
