@@ -246,14 +246,15 @@ class EverythingTest {
   /** Until no other node has its next entry any more. */
   private void leaveBehind() throws Exception {
     int behind = follower();
-    long applied = cluster.replica(behind).status().appliedIndex();
     cluster.stop(behind);
+    // Its log may reach far beyond what it has applied, and grows until it has stopped.
+    long last = cluster.leader().lastEntry().index();
     await()
         .atMost(PATIENCE)
         .until(() -> {
           write(4);
           return cluster.running().stream()
-              .allMatch(r -> r.raft().division().getRaftLog().getStartIndex() > applied + 20);
+              .allMatch(r -> r.raft().division().getRaftLog().getStartIndex() > last + 20);
         });
     cluster.start(behind);
     cluster.awaitReady();
