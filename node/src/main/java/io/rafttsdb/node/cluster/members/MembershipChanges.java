@@ -638,20 +638,17 @@ final class MembershipChanges implements AutoCloseable {
       if (replica.isLeader()) {
         return new ChangeResult.NotNow(self + " is still the leader: " + notReady(candidates));
       }
-      return name == null && replica.leader() != null
-          ? new ChangeResult.Done(self + " is no longer the leader")
-          : new ChangeResult.LeaderElsewhere();
     } catch (NotLeader e) {
       return new ChangeResult.LeaderElsewhere();
     } catch (Unavailable e) {
       if (replica.isLeader()) {
         return new ChangeResult.NotNow(String.valueOf(e.getMessage()));
       }
-      // A CPU-starved leader may be deposed during the transfer; the next leader continues.
-      return name == null
-          ? new ChangeResult.Done(self + " is no longer the leader")
-          : new ChangeResult.LeaderElsewhere();
     }
+    // A CPU-starved leader may be deposed during the transfer; the next leader continues.
+    return name == null && replica.leader() != null
+        ? new ChangeResult.Done(self + " is no longer the leader")
+        : new ChangeResult.LeaderElsewhere();
   }
 
   private static String notReady(List<Member> candidates) {
