@@ -111,15 +111,16 @@ final class AlertResender {
 
   private void resend(StoredGroup group, Slot last) throws ApiError, InterruptedException {
     if (isOverdue(group, last)) {
-      if (send(group, each -> each.state() == Alert.State.FIRING)) {
+      if (send(group, last, each -> each.state() == Alert.State.FIRING)) {
         resentNanos.put(group.key(), System.nanoTime());
       }
     } else if (mayBeUnsent(group, last)) {
-      // The stored alerts are older than the slot if the log refused its own, and the group may
-      // have lost rules since.
+      // A slot does not repeat what was queued less than a minute before it. Older alerts are
+      // stored only if the log refused the slot's own. The group may have lost rules since.
       long slotMs = last.status().slotMs();
+      long sinceMs = slotMs - Alert.RESEND_MS;
       Set<String> rules = Set.copyOf(group.group().ruleIds());
-      if (send(group, each -> each.sentMs() == slotMs && rules.contains(each.rule()))) {
+      if (send(group, last, each -> each.sentMs() > sinceMs && rules.contains(each.rule()))) {
         resent.add(group.key(), slotMs);
       }
     }
@@ -130,8 +131,11 @@ final class AlertResender {
     resent.retain(groups);
   }
 
-  /** Returns false if the group has gone on meanwhile, since these might overtake its news. */
-  private boolean send(StoredGroup group, Predicate<Alert> isSent)
+  /**
+   * These alerts must not overtake the news of a later slot, which another node may send. So they
+   * wait in the queues only until then, and this returns false if the group has gone on already.
+   */
+  private boolean send(StoredGroup group, Slot last, Predicate<Alert> isSent)
       throws ApiError, InterruptedException {
     StoredAlerts stored = context.state().alerts(group.key());
     try (PooledBudget _ = context.queries().urgentBudget(group.tenant(), stored.parsedBytes())) {
@@ -140,8 +144,16 @@ final class AlertResender {
         return false;
       }
       RuleSettings settings = context.store().settings();
-      notifier.send(group, alerts, settings, group.plan(settings).intervalMs());
+      GroupKey key = group.key();
+      long slotMs = last.status().slotMs();
+      notifier.send(
+          group, alerts, settings, group.plan(settings).intervalMs(), () -> hasGoneOn(key, slotMs));
       return true;
     }
+  }
+
+  private boolean hasGoneOn(GroupKey key, long slotMs) {
+    Slot last = context.state().slot(key);
+    return last != null && last.status().slotMs() != slotMs;
   }
 }

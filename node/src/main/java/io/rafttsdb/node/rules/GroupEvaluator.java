@@ -326,7 +326,7 @@ final class GroupEvaluator {
         return false;
       }
       List<Alert> toSend = evaluation.alerts().stream().filter(isSent).toList();
-      notifier.send(group, toSend, context.store().settings(), plan.intervalMs());
+      notifier.send(group, toSend, context.store().settings(), plan.intervalMs(), () -> false);
       notified.add(key, choice.slotMs());
       context
           .counters()

@@ -179,13 +179,18 @@ final class AlertQueue {
           turnsBeforeRetry -= hasFailed ? 0 : 1;
           return new Batch(lane.tenant, alerts);
         }
-        all.remove();
+        if (lane.waiting.isEmpty()) { // Otherwise it has skipped some for outdated ones.
+          all.remove();
+        }
       }
     }
     return null;
   }
 
-  /** Drops expired alerts on its way: sending one would resolve it, though it may still fire. */
+  /**
+   * Drops outdated alerts on its way, and expired ones: sending one of those would resolve it,
+   * though it may still fire.
+   */
   private List<Notification> first(Lane lane) {
     List<Notification> batch = new ArrayList<>();
     long nowMs = clock.millis();
@@ -198,7 +203,10 @@ final class AlertQueue {
     Iterator<Place> all = lane.waiting.values().iterator();
     while (all.hasNext() && batch.size() < ALERTS_PER_BATCH) {
       Place place = all.next();
-      if (place.newest.validMs() <= nowMs) {
+      if (place.newest.isOutdated()) {
+        all.remove();
+        count(lane, -place.newest.memoryBytes());
+      } else if (place.newest.validMs() <= nowMs) {
         all.remove();
         countDropped(lane, place.newest);
       } else if (!(skipsFailed && place.parcel.hasFailed)) {

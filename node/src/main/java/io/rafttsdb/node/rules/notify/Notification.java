@@ -9,6 +9,7 @@ import java.net.URLEncoder;
 import java.time.Instant;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.function.BooleanSupplier;
 
 /**
  * An alert that waits to be sent, shared by the queues of all Alertmanagers. It is kept as JSON,
@@ -42,6 +43,7 @@ final class Notification {
   private final byte[] fields;
   private final Link link;
   private final long validMs;
+  private final BooleanSupplier isOutdated;
 
   /**
    * Encodes the alert.
@@ -49,9 +51,15 @@ final class Notification {
    * @param tenant empty if it has none
    * @param labels identify the alert to an Alertmanager
    * @param validMs when a firing alert expires; it is not sent after that
+   * @param isOutdated whether another node may send a newer state, which this must not overtake
    */
   Notification(
-      String tenant, SortedMap<String, String> labels, Alert alert, Link link, long validMs) {
+      String tenant,
+      SortedMap<String, String> labels,
+      Alert alert,
+      Link link,
+      long validMs,
+      BooleanSupplier isOutdated) {
     this.tenant = tenant;
     this.labels = json(labels);
     this.fields =
@@ -62,6 +70,7 @@ final class Notification {
                 Instant.ofEpochMilli(alert.isActive() ? validMs : alert.resolvedMs()).toString()));
     this.link = link;
     this.validMs = validMs;
+    this.isOutdated = isOutdated;
   }
 
   private static byte[] json(Object value) {
@@ -84,6 +93,10 @@ final class Notification {
 
   long validMs() {
     return validMs;
+  }
+
+  boolean isOutdated() {
+    return isOutdated.getAsBoolean();
   }
 
   long memoryBytes() {

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -49,7 +50,13 @@ public final class Notifier implements MetricSource, AutoCloseable {
     this.tenants = tenants;
   }
 
-  public void send(StoredGroup stored, List<Alert> alerts, RuleSettings settings, long intervalMs) {
+  /** Queues the alerts. They wait until they are sent, replaced, expired or outdated. */
+  public void send(
+      StoredGroup stored,
+      List<Alert> alerts,
+      RuleSettings settings,
+      long intervalMs,
+      BooleanSupplier isOutdated) {
     if (alerts.isEmpty()) {
       return;
     }
@@ -68,7 +75,8 @@ public final class Notifier implements MetricSource, AutoCloseable {
       SortedMap<String, String> labels = labels(each, settings, tenancy);
       if (!labels.isEmpty()) { // else dropped by alert relabeling
         Link link = links.getOrDefault(each.rule(), ofNoRule);
-        notifications.add(new Notification(tenancy.tenantOf(labels), labels, each, link, validMs));
+        notifications.add(
+            new Notification(tenancy.tenantOf(labels), labels, each, link, validMs, isOutdated));
       }
     }
     for (Alertmanager each : present(settings.alertmanagers())) {

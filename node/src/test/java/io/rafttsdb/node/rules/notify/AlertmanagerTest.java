@@ -105,7 +105,12 @@ final class AlertmanagerTest {
           SortedMap<String, String> labels = new TreeMap<>(Map.of("pod", pod + ""));
           Alert alert = Alert.pending("r", labels, new TreeMap<>(Map.of("a", text)), 1, 0);
           return new Notification(
-              tenant, labels, alert, new Notification.Link("http://node", "up == 0", owner), 1000);
+              tenant,
+              labels,
+              alert,
+              new Notification.Link("http://node", "up == 0", owner),
+              1000,
+              () -> false);
         })
         .toList();
   }
@@ -178,7 +183,12 @@ final class AlertmanagerTest {
       SortedMap<String, String> labels = new TreeMap<>(Map.of("pod", pod + ""));
       all.add(
           new Notification(
-              "", labels, Alert.pending("r", labels, new TreeMap<>(), 1, 0), link, 1000));
+              "",
+              labels,
+              Alert.pending("r", labels, new TreeMap<>(), 1, 0),
+              link,
+              1000,
+              () -> false));
     }
     try (Alertmanager queue = refusing(413, _ -> false)) {
       queue.enqueue(all);
