@@ -70,7 +70,11 @@ public final class Workloads implements AutoCloseable {
   /** A request costs an entry or a barrier in each of six shards, and all nodes share a machine. */
   private static final int SCALING_SLOWNESS = 5;
 
+  /** A client that has waited for a dead node must be back soon after the fault. */
+  private static final Duration BACK_OFF_MAX = Duration.ofSeconds(3);
+
   private final Path directory;
+  private final boolean isScaling;
   private final int slowness;
 
   private final Recorder recorder;
@@ -111,6 +115,7 @@ public final class Workloads implements AutoCloseable {
       long seed,
       boolean isScaling) {
     this.directory = directory;
+    this.isScaling = isScaling;
     this.slowness = isScaling ? SCALING_SLOWNESS : 1;
 
     this.recorder = recorder;
@@ -259,11 +264,22 @@ public final class Workloads implements AutoCloseable {
   private void start(Worker worker, Duration pause) {
     running.add(
         threads.submit(() -> {
+          long pauseNs;
           do {
+            long beginNs = recorder.nowNs();
             worker.step();
-          } while (!stopped.await(pause.toMillis(), TimeUnit.MILLISECONDS));
+            pauseNs = Math.max(pause.toNanos(), backOffNs(recorder.nowNs() - beginNs));
+          } while (!stopped.await(pauseNs, TimeUnit.NANOSECONDS));
           return null;
         }));
+  }
+
+  /**
+   * Six nodes that move shards need most of a slow machine. Without this the clients would take the
+   * rest, and the checks' deadlines would measure the wait for CPU time.
+   */
+  private long backOffNs(long operationNs) {
+    return isScaling ? Math.min(2 * operationNs, BACK_OFF_MAX.toNanos()) : 0;
   }
 
   /** Reads of everything, for when the load has stopped. */
