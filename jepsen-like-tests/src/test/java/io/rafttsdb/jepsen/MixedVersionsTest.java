@@ -15,7 +15,6 @@ import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.ServerProcess;
-import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -36,7 +35,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * receives, whichever replica is chosen. In the end it loses its disk and is replaced. So are nodes
  * of a mixed cluster that was never scaled out. Each pair of tests swaps the versions.
  */
-@Slow
+@Nightly
 class MixedVersionsTest {
 
   private static final String METRIC = "mixed";
@@ -67,26 +66,22 @@ class MixedVersionsTest {
   }
 
   @Test
-  @Nightly
   void replacesInADefaultClusterWithOneUpgradedNode() throws Exception {
     replaceInDefaultCluster(Releases.last(), name -> !name.equals("node3"), 1);
   }
 
   /** The upgraded node starts without shard 1, which only a placement table can give it. */
   @Test
-  @Nightly
   void replacesInTwoShardsWithOneUpgradedNode() throws Exception {
     replaceInDefaultCluster(Releases.last(), name -> !name.equals("node3"), 2);
   }
 
   @Test
-  @Nightly
   void replacesInTwoShardsWithOneNodeOfTheRelease() throws Exception {
     replaceInDefaultCluster(Releases.last(), "node3"::equals, 2);
   }
 
   @Test
-  @Nightly
   void replacesInADefaultClusterWithOneNodeOfTheRelease() throws Exception {
     replaceInDefaultCluster(Releases.last(), "node3"::equals, 1);
   }

@@ -147,6 +147,7 @@ final class PlacedMembersTest {
   }
 
   @Test
+  @Nightly
   void aForcedRemovalOfARunningLeaderLeavesFewerCopies() throws Exception {
     add(1);
     add(2);

@@ -9,7 +9,7 @@ import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRow;
-import io.rafttsdb.testing.Slow;
+import io.rafttsdb.testing.Nightly;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.stream.IntStream;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Six nodes in three zones look after themselves. */
-@Slow
+@Nightly
 final class ZonesTest {
   private static final String SETTINGS = "/api/v1/cluster/settings?";
   private static final String MEMBERS = "/api/v1/cluster/members";

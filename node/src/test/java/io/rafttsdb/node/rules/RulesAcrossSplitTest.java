@@ -11,6 +11,7 @@ import io.rafttsdb.node.rules.state.GroupStatus;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
@@ -116,6 +117,7 @@ final class RulesAcrossSplitTest {
   }
 
   @Test
+  @Nightly
   void alertsFireThroughoutAPauseOfFiveMinutes() throws Exception {
     long beginMs = nowMs;
     load(

@@ -10,7 +10,7 @@ import io.rafttsdb.node.RecordingAlertmanager;
 import io.rafttsdb.node.rules.state.GroupKey;
 import io.rafttsdb.node.rules.state.GroupStatus;
 import io.rafttsdb.node.text.JsonRecords;
-import io.rafttsdb.testing.Slow;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** With three copies on five nodes, the shard with the series can fail while shard 0 works. */
-@Slow
+@Nightly
 final class ShardOutageTest {
   private static final int NODES = 5;
   private static final long OUTAGE_MS = 35_000;
