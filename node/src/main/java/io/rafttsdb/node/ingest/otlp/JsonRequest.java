@@ -353,7 +353,7 @@ final class JsonRequest {
           }
         }
       }
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException | ArithmeticException e) {
       // Reported below.
     }
     throw wrong("expected a whole number");

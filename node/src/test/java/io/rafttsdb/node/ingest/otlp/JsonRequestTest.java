@@ -233,6 +233,8 @@ final class JsonRequestTest {
                 + " seven");
     assertThat(refused(WHOLE.replace("\"-7\"", "1e999999999")))
         .hasMessageContaining("whole number");
+    assertThat(refused(WHOLE.replace("\"-7\"", "100e2147483647")))
+        .hasMessageContaining("whole number");
     assertThat(refused(WHOLE.replace("\"-7\"", "1e-999999999")))
         .hasMessageContaining("whole number");
     assertThat(refused("{\"resourceMetrics\": {}}"))
